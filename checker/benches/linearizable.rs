@@ -1,6 +1,7 @@
-//! The speed of the linearizability checkers, from histories in memory, with porcupine-rs beside them in the same run.
-//! `cargo bench -p netsplit-checker --bench linearizable` prints a table; porcupine-rs gets ten seconds a row. Words after
-//! `--` select the rows whose names contain one of them: `… --bench linearizable -- keys stale`.
+//! Benchmarks the linearizability checkers on in-memory histories, and compares them with porcupine-rs in the same run.
+//!
+//! `cargo bench -p netsplit-checker --bench linearizable` prints a table. porcupine-rs has a time limit of ten seconds
+//! per row. Arguments after `--` select rows by substring, as in `--bench linearizable -- keys stale`.
 
 use std::fs::File;
 use std::io::BufReader;
@@ -21,7 +22,10 @@ fn now() -> Instant {
     Instant::now()
 }
 
-/// The best of some, for the first touches memory that the others find, and a busy machine makes any of them slow.
+/// Checks the history repeatedly for 1.5 seconds, and returns the fastest time and the verdict.
+///
+/// The minimum is used because the first iteration pays for page faults, and a busy machine can slow down any
+/// iteration.
 fn time_check(engine: Engine, limits: Limits, model: &str, init: &str, history: &History) -> (Duration, String) {
     let options = Options { engine, limits, ..Options::default() };
     let checker = by_name(model, Some(init), options).expect("a known model");
@@ -44,14 +48,15 @@ fn format_verdict(verdict: &Verdict) -> String {
     }
 }
 
-/// The kernel's word for the most memory that this process ever had, where there is one.
+/// Returns the peak resident memory of this process as reported by the kernel, or `?` if it is unavailable.
 fn peak_memory() -> String {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
     line.map_or_else(|| "?".to_owned(), |line| line.trim().to_owned())
 }
 
-/// A row of the table. porcupine-rs' come last: a search of its that is given up goes on in its thread.
+/// A row of the results table. The porcupine-rs rows run last, because a search that times out keeps running in its
+/// thread.
 struct Row {
     name: &'static str,
     target: &'static str,
@@ -156,7 +161,7 @@ fn main() {
         row("register, 1,000,000 operations, 20 clients", "150 ms", Engine::Own, default_limits, million),
         row("register, one stale read", "150 ms", Engine::Own, default_limits, million_stale),
     ];
-    // cargo itself adds `--bench`
+    // Skip flags, because cargo adds `--bench` to the arguments.
     let filters: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with("--")).collect();
     let is_selected = |name: &str| filters.is_empty() || filters.iter().any(|word| name.contains(word.as_str()));
     if is_selected("etcd logs") {

@@ -1,10 +1,12 @@
-//! What it takes to read a history and judge it, from bytes in memory: `cargo bench -p netsplit-checker --bench reading`.
-//! Each row is the processor time of [`formats::read`] with the verdict, and of [`formats::read_plain`] with the same. Words
-//! after `--` select the rows whose names contain one of them.
+//! Benchmarks parsing and checking a history that is already in memory:
+//! `cargo bench -p netsplit-checker --bench reading`.
 //!
-//! With `NETSPLIT_OLD` and `NETSPLIT_NEW`, each the path of a program `netsplit`, both judge the same files in turn, and their
-//! processor time, its ratio and the most memory that each had at once are printed besides; so they are of a table with an
-//! operation a row, and of transactions on lists.
+//! Each row shows the CPU time to parse and check a history, first with [`formats::read`] and then with
+//! [`formats::read_plain`]. Arguments after `--` select rows by substring.
+//!
+//! To compare two builds, set `NETSPLIT_OLD` and `NETSPLIT_NEW` to the paths of two `netsplit` binaries. The binaries
+//! take turns checking the same files, and the benchmark also prints their CPU time, the speedup and their peak memory.
+//! The comparison includes two extra inputs: a CSV file with one operation per row, and a list-append history.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -20,10 +22,10 @@ use netsplit_checker::{Actor, Event, History, Kind, Value, judge};
 #[path = "drawn/register.rs"]
 mod register;
 
-/// Turns of two programs on one file; the median is printed.
+/// The number of times that each binary checks a file. The median is printed.
 const ROUNDS: usize = 5;
 
-/// A set to which elements are added and which is then polled.
+/// Generates a history that adds `elements` elements to a set and then reads the whole set `polls` times.
 fn polled_set_history(elements: i64, polls: usize) -> History {
     let full_set = Value::list((0..elements).map(Value::Int));
     let mut events = Vec::new();
@@ -43,7 +45,7 @@ fn polled_set_history(elements: i64, polls: usize) -> History {
     History { events }
 }
 
-/// The operations as a script writes them: a row for each, with its start and end.
+/// Formats the history as CSV with one row per operation, including its start and end, as a test script would.
 fn to_csv_table(history: &History) -> Vec<u8> {
     let mut rows = b"start,end,client,op,key,value\n".to_vec();
     for operation in history.operations().expect("the history was generated with paired events") {
@@ -56,7 +58,8 @@ fn to_csv_table(history: &History) -> Vec<u8> {
     rows
 }
 
-/// Transactions of one append and one read of the same list, which is left after 32 of them.
+/// Generates an EDN history in which each transaction appends to a list and then reads it. The key changes every 32
+/// transactions.
 fn list_append_edn(count: i64) -> Vec<u8> {
     let mut lines = Vec::new();
     let mut list = String::new();
@@ -104,10 +107,10 @@ fn bench_in_process(name: &str, model: &str, format: Format, bytes: &[u8]) {
     );
 }
 
-/// Processor time and most memory (in KiB) of a program.
+/// The CPU time and peak memory (in KiB) of a child process.
 type Cost = (Duration, u64);
 
-/// What a program needs to judge a file.
+/// Runs `program` to check `file`, and returns the CPU time and peak memory that it used.
 fn measure_program(program: &Path, model: &str, file: &Path) -> Cost {
     let cpu_time_before = children_cpu_time();
     let mut child = Command::new(program)
@@ -126,7 +129,7 @@ fn measure_program(program: &Path, model: &str, file: &Path) -> Cost {
     (children_cpu_time().saturating_sub(cpu_time_before), peak_kib)
 }
 
-/// What the children that have ended took: the kernel counts it in hundredths of a second.
+/// Returns the total CPU time of the child processes that have exited. The kernel reports it in hundredths of a second.
 fn children_cpu_time() -> Duration {
     let stat = std::fs::read_to_string("/proc/self/stat").unwrap_or_default();
     let fields = stat.rsplit_once(')').map_or("", |(_, fields)| fields).split_ascii_whitespace();
@@ -169,7 +172,7 @@ fn main() {
         ("register, 1,000,000 on 5,000 keys", "register", &|| keys.generate()),
         ("set of 100,000, polled 500 times", "set-full", &|| polled_set_history(100_000, 500)),
     ];
-    // cargo itself adds `--bench`
+    // Skip flags, because cargo adds `--bench` to the arguments.
     let filters: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with("--")).collect();
     let is_selected = |name: &str| filters.is_empty() || filters.iter().any(|word| name.contains(word.as_str()));
     for (name, model, generate_history) in histories.into_iter().filter(|(name, ..)| is_selected(name)) {

@@ -1,18 +1,18 @@
-//! How long all anomalies of list-append histories take, by size, and what the size costs: twice the transactions
-//! should take twice the time.
+//! Benchmarks the search for all anomalies in list-append histories of several sizes. The time should grow linearly
+//! with the number of transactions.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use netsplit_checker::{Actor, Event, History, Kind, Value, txn};
 
-/// Keys in use at once; a key is left after [`APPENDS_PER_KEY`] appends, so that lists stay short.
+/// The number of keys in use at a time. A key is retired after [`APPENDS_PER_KEY`] appends, so that lists stay short.
 const ACTIVE_KEYS: u64 = 10;
 const APPENDS_PER_KEY: usize = 64;
 const CLIENTS: u64 = 20;
 
-/// A history of a serial system under overlapping clients. `stale` makes one late read of each thousand miss the last
-/// append to its key.
+/// Generates the history of a serial system with concurrent clients. If `stale` is set, the reads of every thousandth
+/// transaction miss the last append to their key.
 fn generate_history(txn_count: usize, stale: bool) -> History {
     let mut rng_state = 0x9e37_79b9_7f4a_7c15_u64;
     let mut random_below = |bound: u64| {

@@ -2,7 +2,7 @@
 
 use crate::Value;
 
-/// Enough of a token for an error to show.
+/// Truncates `token` to 40 characters for use in an error message.
 pub(crate) fn truncate_for_display(token: &str) -> String {
     if token.chars().count() <= 40 { token.to_owned() } else { token.chars().take(40).chain(['…']).collect() }
 }

@@ -1,8 +1,9 @@
-//! A fast hasher without a random seed, for tables whose order nobody sees.
+//! A fast hasher without a random seed, for hash tables whose iteration order is never observed.
 
 use std::hash::{BuildHasherDefault, Hash, Hasher};
 
-/// Multiply and rotate, a word at a time. Not proof against chosen collisions: the search's time bound is.
+/// A multiply-and-rotate hasher that processes 64 bits at a time. It does not resist deliberate collisions, but the
+/// search's time limit bounds their cost.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct WordHasher(u64);
 
@@ -50,12 +51,12 @@ impl Hasher for WordHasher {
     }
 
     fn finish(&self) -> u64 {
-        // the table takes its tag from the top bits and its bucket from the low ones
+        // The hash table takes its tag from the high bits and its bucket from the low bits, so both must be well mixed.
         self.0 ^ (self.0 >> 32)
     }
 }
 
-/// The hash of anything.
+/// Hashes `value` with a [`WordHasher`].
 pub(crate) fn hash_of(value: &(impl Hash + ?Sized)) -> u64 {
     let mut hasher = WordHasher::default();
     value.hash(&mut hasher);

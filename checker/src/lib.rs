@@ -1,7 +1,8 @@
 //! Histories, models, consistency checkers and verdicts.
 //!
-//! A [`History`] is what the clients of a distributed system saw, as plain data. A [`Checker`] is a pure function
-//! from a history to a [`Verdict`]: valid, invalid with evidence, or unknown with its cause.
+//! A [`History`] records the operations that the clients of a distributed system performed, as plain data. A
+//! [`Checker`] is a pure function from a history to a [`Verdict`]. The verdict is valid, invalid with evidence, or
+//! unknown with a cause.
 //!
 //! ```
 //! use netsplit_checker::{Checker, Verdict, formats, linearizable};
@@ -18,23 +19,24 @@
 //! assert_eq!(evidence[0].legal, ["1"]);
 //! ```
 //!
-//! | room | what |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`history`] | events, operations, values; their lint, statistics and compact form |
-//! | [`formats`] | reading histories that Jepsen, Maelstrom, Porcupine's users and others wrote |
-//! | [`judge`] | from a model's name to a verdict, and which models a history could be of |
-//! | [`models`] | sequential specifications: register, queue, stack, … |
-//! | [`linearizable`] | linearizability with respect to any of them, by several engines |
-//! | [`registers`] | weaker conditions on registers: sequential, causal, session guarantees, timeline, eventual |
-//! | [`txn`] | isolation of transactions, after Adya and Elle; bank, long fork, causal reverse |
-//! | [`objects`] | sets, queues, counters, logs, locks and leaders, by rules of their own |
-//! | [`finding`] | violations in typed form, and the templates that describe them |
-//! | [`verdict`] | valid, invalid with evidence, or unknown |
+//! | [`history`] | Events, operations and values, with linting, statistics and a compact representation |
+//! | [`formats`] | Parsers for histories from Jepsen, Maelstrom, Porcupine and other tools |
+//! | [`judge`] | Checking a history against a named model, and inferring which models fit a history |
+//! | [`models`] | Sequential specifications, such as register, queue and stack |
+//! | [`linearizable`] | Linearizability checking for any of these models, with several engines |
+//! | [`registers`] | Weaker models for registers: sequential, causal, session guarantees, timeline and eventual |
+//! | [`txn`] | Transaction isolation based on Adya and Elle, and the bank, long fork and causal reverse tests |
+//! | [`objects`] | Specialized checkers for sets, queues, counters, logs, locks and leaders |
+//! | [`finding`] | Violations as structured data, and the templates that describe them |
+//! | [`verdict`] | The result of a check: valid, invalid with evidence, or unknown |
 //!
-//! [`judge::judge`] takes a model by its name, [`models::Specification`] one of your own.
+//! Use [`judge::judge`] to check a built-in model by name. Implement [`models::Specification`] to define your own
+//! model.
 //!
-//! **Architecture invariant:** a checker knows nothing of simulations, networks, seeds or files. It is bounded, and past
-//! a bound it says unknown: never valid, never invalid.
+//! **Architecture invariant:** a checker knows nothing about simulations, networks, seeds or files. Its resources are
+//! bounded. If it exceeds a limit, it returns unknown, never valid or invalid.
 
 mod compat;
 #[doc(hidden)]

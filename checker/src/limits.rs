@@ -1,17 +1,18 @@
-//! How far a search may go before it says that it does not know.
+//! The resource limits at which a search gives up and returns an unknown verdict.
 
 use std::time::{Duration, Instant};
 
 use crate::Cause;
 
-/// Bounds of one check. Each is a cause of [`Verdict::Unknown`](crate::Verdict::Unknown).
+/// The resource limits for one check. Exceeding any limit results in [`Verdict::Unknown`](crate::Verdict::Unknown).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// Configurations remembered at once, in all objects together.
+    /// The maximum number of search states held in memory at once, across all objects.
     pub states: u64,
-    /// Bytes of a check's own tables, the history's apart, in all objects together. porcupine-rs can't be bounded by them.
+    /// The maximum size of the checker's tables in bytes, across all objects and excluding the history. This limit does
+    /// not apply to porcupine-rs.
     pub bytes: u64,
-    /// Time of the real clock.
+    /// The maximum wall-clock time.
     pub time: Duration,
 }
 
@@ -21,23 +22,24 @@ impl Default for Limits {
     }
 }
 
-/// The bounds of one search, its clock running.
+/// The resource limits of one search, and the time at which it started.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Budget {
     pub(crate) limits: Limits,
     started: Instant,
-    /// How many objects share the means to explain what is wrong.
+    /// The number of objects that share the effort budget for explaining violations.
     pub(crate) object_count: u64,
 }
 
 impl Budget {
-    /// Starts the clock.
+    /// Creates a budget whose time limit starts now.
     #[expect(clippy::disallowed_methods, reason = "a time limit has to read the real clock")]
     pub(crate) fn start(limits: Limits) -> Budget {
         Budget { limits, started: Instant::now(), object_count: 1 }
     }
 
-    /// The same clock, with an equal share of the rest for each of so many searches at once, of so many in all.
+    /// Returns the budget for one of `searches` concurrent searches over `objects` objects in total. The state and
+    /// memory limits are divided equally, and the deadline stays the same.
     pub(crate) fn share(self, searches: usize, objects: usize) -> Budget {
         let searches = searches.max(1) as u64;
         let limits =
@@ -45,22 +47,22 @@ impl Budget {
         Budget { limits, object_count: objects.max(1) as u64, ..self }
     }
 
-    /// The time that is left.
+    /// Returns the remaining time.
     pub(crate) fn time_left(&self) -> Duration {
         self.limits.time.saturating_sub(self.started.elapsed())
     }
 
-    /// The cause, if so many bytes are too many.
+    /// Returns the cause for an unknown verdict if `bytes` exceeds the memory limit.
     pub(crate) fn out_of_memory(&self, bytes: usize) -> Option<Cause> {
         (bytes as u64 > self.limits.bytes).then_some(Cause::Memory(self.limits.bytes))
     }
 
-    /// The cause, once the time is over.
+    /// Returns the cause for an unknown verdict if the time limit has passed.
     pub(crate) fn out_of_time(&self) -> Option<Cause> {
         self.time_left().is_zero().then_some(Cause::Time(self.limits.time))
     }
 
-    /// The same as an `Err`.
+    /// Returns an error if the time limit has passed.
     pub(crate) fn check_deadline(&self) -> Result<(), Cause> {
         self.out_of_time().map_or(Ok(()), Err)
     }

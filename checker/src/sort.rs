@@ -1,10 +1,12 @@
-//! One stable sort for all that is short or seldom sorted: the standard one is compiled anew for each closure, ten kilobytes a time.
+//! A shared stable sort for slices that are short or rarely sorted. The standard sort is monomorphized for each
+//! closure, which adds about 10 KB of code per call site.
 
 use std::cmp::Ordering;
 
-/// As `slice::sort_by_key`.
+/// Sorts `items` like `slice::sort_by_key`.
 pub(crate) fn by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
     let mut sources = sorted_indices(items.len(), &|a, b| key(&items[a]).cmp(&key(&items[b])));
+    // Apply the permutation in place, one cycle at a time.
     for first in 0..items.len() {
         let mut index = first;
         while sources[index] != first {

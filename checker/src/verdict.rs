@@ -1,4 +1,5 @@
-//! Verdicts: valid, invalid with evidence, or unknown with its cause; and the trait of what gives them.
+//! Defines the [`Checker`] trait and its result, the [`Verdict`]. A verdict is valid, invalid with evidence, or unknown
+//! with a cause.
 
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
@@ -10,71 +11,73 @@ pub use crate::compat::in_verdict::*;
 use crate::finding::Finding;
 use crate::{CompactHistory, History};
 
-/// Why a checker could not decide.
+/// The reason why a checker could not reach a verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "kebab-case")]
 pub enum Cause {
-    /// Its time ran out.
+    /// The checker reached this time limit.
     #[error("the time limit of {0:?} was reached")]
     Time(Duration),
-    /// Its memory ran out.
+    /// The checker reached this memory limit, in bytes.
     #[error("the memory limit of {0} bytes was reached")]
     Memory(u64),
-    /// It explored as many states as it may.
+    /// The checker reached this limit on the number of explored states.
     #[error("the limit of {0} states was reached")]
     States(u64),
-    /// The history does not hold what the question needs.
+    /// The history lacks the information that the check needs. The string gives the reason.
     #[error("{0}")]
     Undecided(String),
 }
 
-/// A set of operations that already contradicts a claim, and why, in words.
+/// A set of operations that is sufficient to show a violation, with a human-readable explanation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Evidence {
-    /// The field's name of what was seen, such as `stale-read`, `lost`, `G1c`: the signature of a finding.
+    /// The standard name of the anomaly, such as `stale-read`, `lost` or `G1c`. It serves as the signature of a
+    /// finding.
     pub anomaly: String,
     /// A short description without a final period. Operations appear as `#index`.
     pub summary: String,
-    /// Indices of the invocations of the operations that contradict the claim, in order.
+    /// The invocation indices of the operations involved in the violation, in order.
     pub operations: Vec<u64>,
-    /// The argument, step by step, each step naming operations as `#index`.
+    /// A step-by-step explanation of the violation. Operations appear as `#index`.
     pub steps: Vec<String>,
-    /// The first operation that can't be explained, if there is one.
+    /// The index of the first operation that cannot be explained, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub culprit: Option<u64>,
-    /// The values that would have been legal there.
+    /// The values that the culprit could legally have returned.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub legal: Vec<String>,
-    /// The object that it is about, as a person reads it; empty if it is about the whole history.
+    /// The affected key in human-readable form. Empty if the violation concerns the whole history.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub key: String,
 }
 
-/// A checker's answer.
+/// The result of checking a history.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "verdict", content = "because")]
 pub enum Verdict {
-    /// The claim holds. `vacuous` holds the reason when nothing in the history could have refuted it.
+    /// The checked property holds.
     Valid {
-        /// Why this pass means nothing, if it does.
+        /// The reason why this pass is vacuous, if nothing in the history could have violated the property.
         vacuous: Option<String>,
     },
-    /// Not decided.
+    /// The checker could not decide whether the property holds.
     Unknown(Cause),
-    /// The claim is contradicted: every independent contradiction that was looked for, the first one first.
+    /// The property is violated. Contains every independent violation that the checker searched for, earliest first.
     Invalid(Vec<Evidence>),
 }
 
 impl Verdict {
-    /// The claim holds, and something could have refuted it.
+    /// A valid verdict that is not vacuous: the history could have violated the property, but did not.
     pub const VALID: Verdict = Verdict::Valid { vacuous: None };
 
-    /// The claim holds, but nothing could have refuted it, for this reason.
+    /// Creates a vacuous valid verdict. `reason` explains why the history could not have violated the property.
     pub fn vacuous(reason: impl Into<String>) -> Verdict {
         Verdict::Valid { vacuous: Some(reason.into()) }
     }
 
-    /// What was found: an answer that can't be read, for this reason, hides no contradiction, but it hides a pass.
+    /// Returns an invalid verdict if there are violations, an unknown verdict if a response was malformed, and
+    /// `otherwise()` if neither applies. A malformed response therefore prevents a pass, but never hides a violation.
     pub(crate) fn from_violations(
         violations: Vec<Evidence>,
         parse_error: Option<String>,
@@ -87,12 +90,13 @@ impl Verdict {
         }
     }
 
-    /// Whether the claim is contradicted.
+    /// Returns whether the property is violated.
     pub fn is_invalid(&self) -> bool {
         matches!(self, Verdict::Invalid(_))
     }
 
-    /// The worse of two: invalid, then unknown, then vacuous, then valid.
+    /// Returns the more severe verdict, in the order invalid, unknown, vacuous, valid. If both are invalid, their
+    /// evidence is combined.
     #[must_use]
     pub fn worst(self, other: Verdict) -> Verdict {
         match (self, other) {
@@ -139,10 +143,10 @@ impl Verdict {
 /// assert_ne!(NotEmpty.check(&History::default()), Verdict::VALID);
 /// ```
 pub trait Checker: Send + Sync {
-    /// Its name, as reports and findings show it.
+    /// Returns the name that identifies this checker in reports and findings.
     fn name(&self) -> &'static str;
 
-    /// The verdict on `history`, which can be paired ([`History::operations`]).
+    /// Returns the verdict for `history`, whose invocations and completions must pair up (see [`History::operations`]).
     fn check(&self, history: &History) -> Verdict;
 
     /// Returns the same verdict as [`Checker::check`], and appends the typed form of its evidence to `findings`.
@@ -152,13 +156,15 @@ pub trait Checker: Send + Sync {
         self.check(history)
     }
 
-    /// The same verdict on a history in columns; without the memory of a [`History`] where the checker needs none.
+    /// Returns the same verdict as [`Checker::check`] for a history in columnar form. Checkers can override this method
+    /// to avoid the memory cost of building a [`History`].
     fn check_compact(&self, compact: &CompactHistory) -> Verdict {
         self.check(&compact.history())
     }
 }
 
-/// The verdict of a check that may panic: that is a bug of the checker, and decides nothing about the history.
+/// Runs `check` and converts a panic into an unknown verdict. A panic is a bug in the checker, and implies nothing
+/// about the history.
 pub fn catch_panic(check: impl FnOnce() -> Verdict) -> Verdict {
     std::panic::catch_unwind(AssertUnwindSafe(check)).unwrap_or_else(|panic| {
         let message = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
@@ -167,7 +173,7 @@ pub fn catch_panic(check: impl FnOnce() -> Verdict) -> Verdict {
     })
 }
 
-/// A history that can't be paired is not judged.
+/// Converts a pairing error into an unknown verdict.
 impl From<crate::history::PairingError> for Verdict {
     fn from(error: crate::history::PairingError) -> Verdict {
         Verdict::Unknown(Cause::Undecided(error.to_string()))

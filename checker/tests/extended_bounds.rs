@@ -1,5 +1,5 @@
-//! A history that exceeds its bounds is unknown with the cause, in time and within its memory, whoever decides. One test,
-//! for memory is counted over the whole process.
+//! Tests that every checker stays within its time and memory limits, and returns an unknown verdict with the cause when
+//! it reaches one. This file has a single test, because memory is measured for the whole process.
 
 use std::alloc::System;
 use std::time::Duration;
@@ -33,7 +33,7 @@ fn linearizable(engine: Engine, limits: Limits) -> Box<dyn Checker> {
     Box::new(Linearizable::new(RegisterSpec::new(Value::Int(0))).engine(engine).limits(limits))
 }
 
-/// Every checker with a history that it can't decide in half a second, nor in 16 MB.
+/// Returns each checker with a history that it cannot decide in half a second or in 16 MB.
 fn hard_cases(limits: Limits) -> Vec<(&'static str, Box<dyn Checker>, History)> {
     let initial = Value::Int(0);
     let expensive_search =
@@ -48,15 +48,15 @@ fn hard_cases(limits: Limits) -> Vec<(&'static str, Box<dyn Checker>, History)> 
     ]
 }
 
-/// The verdict and the CPU time that it took: what others do on this machine is no time of its own.
+/// Returns the verdict and the CPU time used. Unlike wall-clock time, CPU time excludes other load on the machine.
 fn check_with_cpu_time(checker: &dyn Checker, history: &History) -> (Verdict, Duration) {
     let start_time = ProcessTime::now();
     (checker.check(history), start_time.elapsed())
 }
 
-/// The verdict and the most bytes that it took at once.
+/// Returns the verdict and the peak memory usage in bytes.
 fn check_with_peak_memory(checker: &dyn Checker, history: &History) -> (Verdict, usize) {
-    // the allocator forgets no maximum: one more than that is filled up first
+    // The allocator's peak cannot be reset, so first allocate padding up to the previous peak.
     let initial_bytes = ALLOCATOR.allocated();
     let padding: Vec<u8> = Vec::with_capacity(ALLOCATOR.max_allocated().saturating_sub(initial_bytes));
     let baseline_bytes = ALLOCATOR.allocated();
@@ -76,7 +76,7 @@ fn checkers_return_unknown_without_exceeding_their_limits() {
     }
     let time_limit = Duration::from_millis(500);
     for (name, checker, history) in hard_cases(Limits { time: time_limit, ..default_limits }) {
-        // a virtual machine may count as its CPU time what its host gave to others
+        // Take the best of three runs, because a virtual machine may count steal time as its own CPU time.
         let cpu_time = (0..3).map(|_| {
             let (verdict, cpu_time) = check_with_cpu_time(&*checker, &history);
             assert_eq!(verdict, Verdict::Unknown(Cause::Time(time_limit)), "{name}");
@@ -88,7 +88,8 @@ fn checkers_return_unknown_without_exceeding_their_limits() {
     evidence_takes_less_than_a_second();
 }
 
-/// Repeated values make a contradiction hard to minimise: then it is less than minimal.
+/// Repeated values make a counterexample expensive to minimize. The checker must then settle for a counterexample that
+/// is not minimal.
 fn evidence_takes_less_than_a_second() {
     for (operations, clients) in [(1_000, 16), (1_000, 5), (10_000, 8)] {
         let plan =

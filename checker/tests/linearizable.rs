@@ -1,4 +1,4 @@
-//! Hand-drawn histories on both sides of the line.
+//! Tests the linearizability checker with hand-written valid and invalid histories.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,8 +6,10 @@ use std::time::Duration;
 use netsplit_checker::models::{Options, by_name};
 use netsplit_checker::{Actor, Event, History, Kind, Value, Verdict};
 
-/// A history drawn as one event a word: process, kind (`(` invoke, `)` ok, `!` fail, `?` info), f and value, such as
-/// `0(write:1 0)write:1 1(read 1)read:1`. Values are JSON; `refused:1` is a refusal that shows 1.
+/// Parses a history written as whitespace-separated events, such as `0(write:1 0)write:1 1(read 1)read:1`.
+///
+/// Each event consists of a process, a kind (`(` invoke, `)` ok, `!` fail, `?` info), an operation name and a value.
+/// Values are JSON. `refused:1` is a refusal that reports the current value 1.
 fn parse_history(shorthand: &str) -> History {
     let events = shorthand.split_whitespace().enumerate().map(|(index, token)| {
         let kind_offset = token.find(['(', ')', '!', '?']).expect("a kind");
@@ -205,7 +207,7 @@ fn rejects_a_stack_history_in_which_no_value_can_be_at_the_bottom() {
     let fifo_order = "0(push:1 0)push:1 1(push:2 1)push:2 0(pop 0)pop:1 1(pop 1)pop:2";
     check("stack", "[]", fifo_order, false);
     check("stack", "[]", "0(push:1 1(push:2 0)push:1 1)push:2 0(pop 0)pop:1 1(pop 1)pop:2", true);
-    // any two of these could be popped so: 2 lies over 1 or over 3, but one of them is over the other
+    // The operations on any two of these values are linearizable, but those on all three together are not.
     let three_values =
         "1(push:1 1)push:1 3(push:3 2(push:2 2)push:2 1(pop 3)push:3 2(pop 1)pop:1 2)pop:2 3(pop 3)pop:3";
     check("stack", "[]", three_values, false);
@@ -281,7 +283,8 @@ fn fencing_tokens_must_increase() {
     check("fenced-mutex", "unlocked", &format!("{delayed_acquire}:6"), false);
     check("fenced-mutex", "unlocked", "0(acquire 0)acquire:5 1(acquire 1)acquire:6", false);
     check("fenced-mutex", "unlocked", "0(acquire 0)acquire:5 1(release 1)release", false);
-    // the lost answer may have been any larger token
+    // A release without a completion may still have taken effect, so the next holder can acquire the lock with a larger
+    // token.
     check("fenced-mutex", "unlocked", "0(acquire 0)acquire:5 0(release 1(acquire 1)acquire:7", true);
     let Verdict::Invalid(evidence) = verdict("fenced-mutex", "unlocked", &format!("{delayed_acquire}:5")) else {
         panic!("5 comes after 6")

@@ -42,7 +42,7 @@ fn main() {
     }
 }
 
-/// One run from seed to verdict; returns its simulated time.
+/// Performs one run from seed to verdict, and returns its simulated duration.
 fn standard_run(seed: u64) -> Duration {
     let case = Case::generate(seed, &Config::default(), &Registry::builtin()).expect("the default is a configuration");
     let results = Trial::run(case).expect("embedded Redis needs nothing").results;
@@ -50,7 +50,7 @@ fn standard_run(seed: u64) -> Duration {
     results.simulated
 }
 
-/// Memory of this process in RAM, where the system tells it.
+/// Returns the resident set size of this process in KiB, or `None` if the OS does not report it.
 fn resident_kib() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;

@@ -62,7 +62,8 @@ pub use netsplit_testing::explore::{Exploration, ExplorationResult, TestFailure,
 pub use netsplit_testing::prelude;
 pub use netsplit_workloads as workloads;
 
-// Each module below lists its supported items. The hidden glob keeps the module's other released paths working.
+// Each module below lists its supported items. The hidden glob re-export keeps the module's other released paths
+// working.
 
 /// Reads a capsule, which is the file that contains everything needed to replay a run.
 pub mod capsule {
@@ -84,7 +85,7 @@ pub mod cluster {
     pub use crate::compat::in_cluster::*;
 }
 
-/// The verdicts of a run.
+/// Checks a run and holds the resulting verdicts.
 pub mod judge {
     pub use netsplit_core::judge::signature::Signature;
     #[doc(hidden)]

@@ -1,4 +1,4 @@
-//! The program `netsplit`.
+//! The entry point of the `netsplit` binary.
 
 use std::process::ExitCode;
 

@@ -13,7 +13,7 @@ fn verdicts_match_the_third_party_manifest() {
     let exit_code = output.status.code().expect("netsplit is not killed by a signal");
     let output_text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     let disagreements: Vec<&str> = output_text.lines().filter(|line| line.starts_with("DISAGREE")).collect();
-    // Jepsen calls unseen what that history's only poll shows.
+    // For this history, Jepsen reports values as unseen although the history's only poll returns them.
     let is_known_disagreement = |line: &&str| line.contains("kafka-lost-write-atomic.edn");
     assert!(
         exit_code == 1 && disagreements.len() == 1 && disagreements.iter().all(is_known_disagreement),

@@ -1,5 +1,6 @@
-//! Crashes: processes are killed and started again. Their machines live on: what a process wrote without syncing it is in the
-//! page cache and comes back.
+//! Nemeses that kill and restart processes.
+//!
+//! The machine keeps running during a crash, so data that a process wrote but did not sync survives in the page cache.
 
 use std::ops::RangeInclusive;
 
@@ -9,7 +10,7 @@ use crate::episodes::{Episode, fault_per_episode_mid_sync, generate_episodes, in
 use crate::target::{TargetSpec, sample_hosts};
 use crate::{CutKind, Fault, Nemesis, Target};
 
-/// One process, some or all of them are killed at once.
+/// Kills the processes on one, several or all hosts at the same time.
 pub const CRASH: Nemesis = Nemesis {
     name: "crash",
     about: "kills and restarts the processes on one host, the leader, a minority, a majority, all nodes, or Redis",
@@ -30,7 +31,8 @@ pub const CRASH: Nemesis = Nemesis {
     },
 };
 
-/// As an operator updates a cluster: one node after the other, each restarted before the next is stopped.
+/// Restarts the nodes one at a time, as an operator does during an upgrade. Each node is restarted before the next is
+/// stopped.
 pub const ROLLING_RESTART: Nemesis = Nemesis {
     name: "rolling-restart",
     about: "restarts every node, one at a time",
@@ -41,7 +43,7 @@ pub const ROLLING_RESTART: Nemesis = Nemesis {
             let slot_ms = lasts_ms / cluster.nodes.len() as u64;
             for (node, slot) in cluster.nodes.iter().zip(0..) {
                 let fault = Fault::Crash { hosts: vec![Target::Host(node.clone())] };
-                // Half of its turn a node is down, the other half it has to come back.
+                // A node is down for the first half of its slot and has the second half to recover.
                 faults.push((at_ms + slot * slot_ms, (slot_ms / 2).max(1), fault));
             }
         }
@@ -49,8 +51,8 @@ pub const ROLLING_RESTART: Nemesis = Nemesis {
     },
 };
 
-/// Processes that are back before anybody misses them. What the others told the one before them, the new one does not know, and nobody
-/// has seen that it was gone.
+/// Restarts a process before its peers notice that it is down. The new process has lost the in-memory state that its
+/// peers assume it still has.
 pub const FAST_RESTART: Nemesis = Nemesis {
     name: "fast-restart",
     about: "restarts one node at a time, so quickly that its peers may not notice",
@@ -70,21 +72,23 @@ pub const FAST_RESTART: Nemesis = Nemesis {
     },
 };
 
-/// How long a process is gone that is restarted fast.
+/// The downtime of a fast restart.
 const DOWNTIME_MS: RangeInclusive<u64> = 5..=60;
 
-/// From one fast restart to the next: long enough for the process to serve again.
+/// The interval between fast restarts. It is long enough for the process to serve requests again.
 const INTERVAL_MS: RangeInclusive<u64> = 300..=1500;
 
-/// No node is left that has anything in memory alone, and two of them learn of each other only through a third: each may lead on what
-/// the third has forgotten.
+/// Kills all nodes so that no in-memory state survives, then restarts them with one link partitioned.
+///
+/// The two nodes on that link can communicate only through a third node. Both may become leader if the third node has
+/// forgotten its earlier state.
 pub const STAGGERED_RESTART: Nemesis = Nemesis {
     name: "staggered-restart",
     about: "kills all nodes in turn, then restarts them at different times while one link is partitioned",
     families: &["crash", "partition"],
     schedule: |rng, cluster, phase| {
         let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
-        // A second, or less where not even one round would fit.
+        // The time unit is one second, or less if the phase is too short for a full round.
         let unit_ms = (length_ms / 13).clamp(1, 1000);
         let (mut faults, mut round_end_ms) = (Vec::<(u64, u64, Fault)>::new(), 0);
         loop {

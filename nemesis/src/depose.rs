@@ -1,9 +1,12 @@
-//! Leaders that fall one after another: whoever leads is cut off or stands still just long enough for the others to elect the
-//! next, which is soon hit, too. No process ends, so that each keeps what it holds in memory.
+//! A nemesis that forces frequent leader changes.
 //!
-//! What a deposed leader has that nobody else has, and what it has missed, shows only when it follows another or leads again.
-//! Under cuts that come one by one a run has a handful of leaders; here it has two dozen. Between the bursts one leads for longer:
-//! long enough for a log of which a single message does not tell all.
+//! The leader is partitioned or paused just long enough for the other nodes to elect a new leader, which is soon
+//! targeted as well. No process is killed, so every node keeps its in-memory state.
+//!
+//! A deposed leader may hold entries that no other node has, and may have missed others. Bugs in handling these entries
+//! appear only when that node follows another leader or leads again. A run with ordinary partitions has a handful of
+//! leaders, while a run with this nemesis has about two dozen. Between bursts, one leader stays long enough to build a
+//! log that does not fit in a single message.
 
 use std::ops::RangeInclusive;
 
@@ -16,7 +19,7 @@ use crate::partition::{isolate_leader, partition_from_rest};
 use crate::target::TargetSpec;
 use crate::{Cluster, Fault, Nemesis, Target};
 
-/// Leaders are deposed again and again.
+/// Repeatedly deposes the current leader.
 pub const DEPOSE: Nemesis = Nemesis {
     name: "depose",
     about: "partitions or pauses each successive leader, alone or with a minority, without killing any process",
@@ -25,51 +28,52 @@ pub const DEPOSE: Nemesis = Nemesis {
         let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
         let mut schedule = into_schedule(generate_bursts(rng, cluster, length_ms));
         for step in &mut schedule {
-            // A cut between sides aims at nobody whose write it could wait for.
+            // A partition between sides has no target host, so it cannot wait for a sync.
             step.mid_sync = !step.fault.targets().is_empty();
         }
         schedule
     },
 };
 
-/// How long one may lead between two bursts; less in a phase of less than ten seconds.
+/// The fault-free time between two bursts. It is scaled down for phases shorter than ten seconds.
 const STABLE_LEADER_MS: RangeInclusive<u64> = 2000..=5000;
 
-/// Whom a burst cuts off.
+/// The nodes that a burst targets.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum BurstTarget {
-    /// The leader alone.
+    /// Isolates the current leader.
     Leader,
-    /// Every leader alone, as soon as it writes for the first time.
+    /// Isolates each new leader at its first write.
     NextLeader,
-    /// The leader, alone or with a minority.
+    /// Isolates or pauses the leader, or partitions off a minority.
     Any,
 }
 
-/// A burst of faults.
+/// The parameters of a burst of faults.
 struct Burst {
-    /// How many.
+    /// The number of faults in the burst.
     fault_count: RangeInclusive<u32>,
-    /// From the beginning of one to that of the next.
+    /// The time from the start of one fault to the start of the next.
     interval_ms: RangeInclusive<u64>,
-    /// How long each lasts: no more than two are there at once.
+    /// The duration of each fault, which is chosen so that few faults overlap.
     duration_ms: RangeInclusive<u64>,
     target: BurstTarget,
 }
 
-/// About as fast as leaders can be elected: some are back before there is another.
+/// Faults about as frequent as elections. Some leaders return before a successor is elected.
 const SHORT_BURST: Burst =
     Burst { fault_count: 5..=10, interval_ms: 500..=900, duration_ms: 350..=900, target: BurstTarget::Any };
 
-/// Each is gone for longer than any lease, and what it was about to write may arrive when another has written.
+/// Faults that outlast any lease. A deposed leader's pending write may arrive after its successor has written.
 const LONG_BURST: Burst =
     Burst { fault_count: 3..=5, interval_ms: 1500..=2500, duration_ms: 1000..=2200, target: BurstTarget::Leader };
 
-/// No leader gets further than its first entries, so that one that fell before may have more than those who elect the next.
+/// Faults that stop each leader after its first entries. An earlier leader may then have more entries than the nodes
+/// that elect the next leader.
 const RAPID_BURST: Burst =
     Burst { fault_count: 5..=10, interval_ms: 250..=450, duration_ms: 700..=1100, target: BurstTarget::NextLeader };
 
-/// The faults, each with when it begins and how long it lasts.
+/// Generates bursts of faults as `(start_ms, duration_ms, fault)` tuples.
 fn generate_bursts(rng: &mut ChaCha8Rng, cluster: &Cluster, length_ms: u64) -> Vec<(u64, u64, Fault)> {
     let (mut faults, mut at_ms) = (Vec::new(), 0);
     loop {
@@ -93,7 +97,8 @@ fn generate_bursts(rng: &mut ChaCha8Rng, cluster: &Cluster, length_ms: u64) -> V
     }
 }
 
-/// A leader that is cut off with a minority still has somebody who follows it.
+/// Partitions off a minority, pauses the leader or isolates the leader. A leader that is partitioned with a minority
+/// still has followers.
 fn random_fault(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     match rng.random_range(0..100) {
         0..35 => {

@@ -1,8 +1,14 @@
-//! Disks that do wrong: full, failing or lying when asked to sync, slow, or with a bit that flips.
+//! Disk faults: a full disk, syncs that fail, syncs that falsely report success, slow syncs and bit flips.
 //!
-//! What a system has to make of each: of a full disk a refusal; of a failed sync the end of the process, since nobody knows what
-//! is durable (Rebello et al., "Can Applications Recover from fsync Failures?", USENIX ATC 2020); of a flipped bit a checksum
-//! that finds it. Of a disk that lies, nothing can be made: it shows only after a power loss.
+//! A correct system handles them as follows:
+//!
+//! - It rejects writes when the disk is full.
+//! - It exits after a failed sync, because it cannot know which data is durable (Rebello et al., "Can Applications
+//!   Recover from fsync Failures?", USENIX ATC 2020).
+//! - It detects a flipped bit with a checksum.
+//!
+//! A system cannot defend against a sync that falsely reports success. That fault becomes visible only after a power
+//! loss.
 
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
@@ -11,7 +17,7 @@ use crate::episodes::{Episode, fault_per_episode, generate_episodes, into_schedu
 use crate::target::TargetSpec;
 use crate::{Cluster, DiskFaultKind, Fault, Nemesis, Phase, Schedule};
 
-/// Disks are full.
+/// Fills disks, so that writes fail.
 pub const DISK_FULL: Nemesis = Nemesis {
     name: "disk-full",
     about: "fills the disk of one host or a minority, so that writes fail",
@@ -19,7 +25,7 @@ pub const DISK_FULL: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| disk_fault_schedule(rng, cluster, phase, |_| DiskFaultKind::Full),
 };
 
-/// Syncs fail.
+/// Makes syncs fail.
 pub const FAILED_SYNC: Nemesis = Nemesis {
     name: "failed-sync",
     about: "makes disk syncs fail on one host or a minority",
@@ -27,7 +33,7 @@ pub const FAILED_SYNC: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| disk_fault_schedule(rng, cluster, phase, |_| DiskFaultKind::SyncFails),
 };
 
-/// Syncs are slow.
+/// Makes syncs slow.
 pub const SLOW_DISK: Nemesis = Nemesis {
     name: "slow-disk",
     about: "makes disk syncs slow on one host or a minority",
@@ -37,7 +43,7 @@ pub const SLOW_DISK: Nemesis = Nemesis {
     },
 };
 
-/// Syncs lie, and then the power fails.
+/// Makes syncs report success without persisting data, and then cuts the power.
 pub const LYING_SYNC: Nemesis = Nemesis {
     name: "lying-sync",
     about: "makes disks on one host or a minority acknowledge syncs without persisting data, then cuts the power",
@@ -46,7 +52,7 @@ pub const LYING_SYNC: Nemesis = Nemesis {
         let mut faults = Vec::new();
         for Episode { at_ms, lasts_ms } in generate_episodes(rng, phase) {
             let hosts = TargetSpec::select_from_any(TARGET_SPECS, rng, cluster);
-            // The disk still lies when the power fails, and is right again when it is back.
+            // The power fails halfway through the disk fault, and both faults end together.
             let power_loss_offset_ms = (lasts_ms / 2).max(1);
             faults.push((at_ms, lasts_ms, Fault::Disk { hosts: hosts.clone(), trouble: DiskFaultKind::SyncLies }));
             faults.push((
@@ -59,7 +65,7 @@ pub const LYING_SYNC: Nemesis = Nemesis {
     },
 };
 
-/// A bit flips while the process is down.
+/// Flips a bit on disk while the process is down.
 pub const BIT_FLIP: Nemesis = Nemesis {
     name: "bit-flip",
     about: "flips a bit on the disk of one host and restarts its process",

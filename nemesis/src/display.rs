@@ -1,4 +1,4 @@
-//! A fault as a person reads it: `cut n1 n2 | n3 redis (messages are lost)`.
+//! Formats faults for display, such as `cut n1 n2 | n3 redis (messages are lost)`.
 
 use std::fmt;
 
@@ -48,7 +48,8 @@ impl fmt::Display for Fault {
 }
 
 impl Fault {
-    /// The fault as a person reads it, with the names of the `hosts` that it hit if it aims at whoever leads, or sends a message.
+    /// Formats the fault for display. If the fault targets the leader or an endpoint of a message, appends the `hosts`
+    /// that it actually affected.
     pub fn describe(&self, hosts: &[String]) -> String {
         match hosts {
             _ if self.targets().iter().all(|target| matches!(target, Target::Host(_))) => self.to_string(),

@@ -1,24 +1,26 @@
-//! Faults one after another, with healthy times between them: the common shape of a schedule.
+//! Generates the most common kind of schedule: a sequence of faults separated by fault-free periods.
 
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::{Fault, Phase, Schedule, Step};
 
-/// A time that a fault has.
+/// The time interval of one fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Episode {
     pub(crate) at_ms: u64,
     pub(crate) lasts_ms: u64,
 }
 
-/// Fills the main phase: each episode lasts 1 to 5 seconds, with 1 to 4 healthy seconds before it (a tenth of the phase for
-/// a second in phases so short that nothing would fit otherwise). One of three healthy times is a burst of short episodes
-/// instead.
+/// Generates episodes that fill the main phase.
 ///
-/// What a fault breaks, it breaks where it begins and ends: whoever is half way through something then. And a process that is
-/// back before anybody missed it, or a link that is whole again before a time-out, leaves what a long fault never does. But
-/// only a long one leaves a node far behind, so that the short ones take the place of none.
+/// A long episode lasts 1 to 5 seconds and follows 1 to 4 fault-free seconds. In phases shorter than ten seconds, the
+/// unit is a tenth of the phase instead of a second. One in three fault-free periods is replaced by a burst of short
+/// episodes.
+///
+/// Short episodes matter because a fault does its damage when it starts or ends, by interrupting work in progress. A
+/// process that restarts unnoticed, or a link that heals before a timeout, also produces states that a long fault never
+/// does. Only a long fault leaves a node far behind, so short episodes never replace long episodes.
 pub(crate) fn generate_episodes(rng: &mut ChaCha8Rng, phase: Phase) -> Vec<Episode> {
     let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
     let unit_ms = (length_ms / 10).clamp(1, 1000);
@@ -39,11 +41,11 @@ pub(crate) fn generate_episodes(rng: &mut ChaCha8Rng, phase: Phase) -> Vec<Episo
     }
 }
 
-/// One in so many healthy times is a burst.
+/// One in this many fault-free periods is replaced by a burst.
 const BURST_ONE_IN: u32 = 3;
 
-/// Short episodes between two times, with healthy times between them that are as short: from 50 to 800 milliseconds, if the
-/// unit is a second.
+/// Appends short episodes between `from_ms` and `to_ms`. If the unit is one second, each episode and each gap lasts 50
+/// to 800 ms.
 fn add_burst(rng: &mut ChaCha8Rng, (from_ms, to_ms): (u64, u64), unit_ms: u64, episodes: &mut Vec<Episode>) {
     let short_ms = (unit_ms / 20).max(1)..=(unit_ms * 4 / 5).max(1);
     let mut at_ms = from_ms;
@@ -58,7 +60,7 @@ fn add_burst(rng: &mut ChaCha8Rng, (from_ms, to_ms): (u64, u64), unit_ms: u64, e
     }
 }
 
-/// One fault an episode.
+/// Generates a schedule with one fault per episode.
 pub(crate) fn fault_per_episode(
     rng: &mut ChaCha8Rng,
     phase: Phase,
@@ -68,7 +70,8 @@ pub(crate) fn fault_per_episode(
     into_schedule(episodes.into_iter().map(|Episode { at_ms, lasts_ms }| (at_ms, lasts_ms, generate_fault(rng))))
 }
 
-/// The same, and every other fault waits for a sync: of what stops a host, that is what hurts most.
+/// Like [`fault_per_episode`], but about half of the faults wait for a sync. Stopping a host does the most damage
+/// during a sync.
 pub(crate) fn fault_per_episode_mid_sync(
     rng: &mut ChaCha8Rng,
     phase: Phase,
@@ -81,7 +84,7 @@ pub(crate) fn fault_per_episode_mid_sync(
     schedule
 }
 
-/// Steps of these times and faults.
+/// Converts `(start_ms, duration_ms, fault)` tuples to steps with sequential IDs.
 pub(crate) fn into_schedule(faults: impl IntoIterator<Item = (u64, u64, Fault)>) -> Schedule {
     let steps = faults.into_iter().zip(0..);
     steps.map(|((at_ms, lasts_ms, fault), id)| Step { id, at_ms, lasts_ms, mid_sync: false, fault }).collect()

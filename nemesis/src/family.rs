@@ -3,7 +3,8 @@
 use serde::Deserialize;
 use serde::de::value::{Error, StrDeserializer};
 
-/// A fault family. Match on this type instead of the name, so that a new family causes a compile error.
+/// A fault family. Match on this type instead of the name, so that adding a family causes a compile error in code that
+/// does not handle it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Family {

@@ -1,4 +1,4 @@
-//! Faults, as plain data: what is broken.
+//! Defines the faults as plain data.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,37 +12,38 @@ pub use crate::compat::fault_aliases::*;
 #[doc(hidden)]
 pub use crate::compat::in_fault::*;
 
-/// How a cut treats what is sent across it.
+/// How a partition treats messages that are sent across it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum CutKind {
-    /// Messages wait and arrive after the heal, as TCP does through a short outage.
+    /// Messages are held and delivered after the partition heals, as TCP does during a short outage.
     Stall,
-    /// Messages are lost and connections die.
+    /// Messages are dropped and connections break.
     Drop,
 }
 
-/// How a clock is wrong.
+/// A type of clock skew.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Skew {
-    /// Set ahead by so many milliseconds, or back.
+    /// The clock is set ahead by this many milliseconds, or back if the value is negative.
     Jump(i64),
-    /// Gains so many microseconds every second, or loses them.
+    /// The clock gains this many microseconds per second, or loses them if the value is negative.
     Drift(i64),
-    /// Set ahead by the first number of milliseconds and right again, in turns that take the second.
+    /// The clock alternates between an offset and the correct time. The fields are the offset and the period, both in
+    /// milliseconds.
     Strobe(i64, u64),
 }
 
-/// What a slow link adds to its latency, one way, in milliseconds.
+/// The extra one-way latency of a slow link, in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Delay {
-    /// Always the same.
+    /// A fixed delay.
     Constant(u64),
-    /// Anything from the first to the second, drawn anew all the time.
+    /// A delay chosen uniformly between the two bounds, and resampled periodically.
     Uniform(u64, u64),
-    /// Mostly less than this mean, sometimes much more, drawn anew all the time.
+    /// An exponentially distributed delay with this mean, resampled periodically.
     Exponential(u64),
 }
 
@@ -50,31 +51,31 @@ pub enum Delay {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum MessageFault {
-    /// They are lost.
+    /// The message is dropped.
     Loss,
-    /// They arrive twice.
+    /// The message is delivered twice.
     Duplication,
-    /// The next overtakes them.
+    /// The message is overtaken by the next message.
     Reordering,
-    /// A bit of them flips.
+    /// One bit of the message is flipped.
     Corruption,
-    /// They arrive late, behind many that were sent later.
+    /// The message is delivered after many messages that were sent later.
     Delay,
-    /// They arrive, and again late.
+    /// The message is delivered normally, and delivered again much later.
     Echo,
 }
 
-/// What is wrong with a disk.
+/// A type of disk fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum DiskFaultKind {
-    /// No space is left.
+    /// The disk has no free space.
     Full,
     /// Every sync fails.
     SyncFails,
-    /// Every sync says that it succeeded, and did nothing.
+    /// Every sync reports success without persisting any data.
     SyncLies,
-    /// A sync takes so many milliseconds.
+    /// Every sync takes this many milliseconds.
     Slow(u64),
 }
 
@@ -96,126 +97,131 @@ pub enum DiskFaultKind {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "fault", deny_unknown_fields)]
 pub enum Fault {
-    /// No message passes between hosts on different sides.
+    /// A partition: no message passes between hosts on different sides.
     Cut {
-        /// What becomes of messages across it.
+        /// How the partition treats messages.
         kind: CutKind,
-        /// The hosts of each side; a host on no side is cut from nobody.
+        /// The hosts on each side. A host that is on no side can reach every host.
         sides: Vec<Vec<String>>,
     },
-    /// No message passes on these links, in either direction.
+    /// A partition of individual links: no message passes on these links in either direction.
     CutLinks {
-        /// What becomes of messages on them.
+        /// How the partition treats messages.
         kind: CutKind,
-        /// The two hosts of each.
+        /// The two endpoints of each link.
         links: Vec<(String, String)>,
     },
-    /// Hosts are cut off, each from all other hosts but the clients'.
+    /// Each target is partitioned from every other host except the clients' host.
     Isolate {
-        /// What becomes of messages.
+        /// How the partition treats messages.
         kind: CutKind,
-        /// The hosts.
+        /// The hosts to isolate.
         hosts: Vec<Target>,
     },
-    /// Messages of some hosts to others are lost; those in the other direction arrive.
+    /// A one-way partition: messages from `from` to `to` are dropped, but messages in the other direction arrive.
     OneWay {
-        /// Who is not heard.
+        /// The senders whose messages are dropped.
         from: Vec<String>,
-        /// Who does not hear them.
+        /// The hosts that do not receive those messages.
         to: Vec<String>,
     },
-    /// A cut that comes and goes: half of every period it is there.
+    /// A flapping partition, which is active for half of every period.
     Flap {
-        /// What becomes of messages across it.
+        /// How the partition treats messages.
         kind: CutKind,
-        /// The hosts of each side.
+        /// The hosts on each side.
         sides: Vec<Vec<String>>,
-        /// How long it takes to come and to go, in milliseconds.
+        /// The length of one full on/off cycle, in milliseconds.
         period_ms: u64,
     },
-    /// Processes are killed: their peers see connections end. They start again at the end of the step.
+    /// Processes are killed, and their peers see the connections close. The processes restart at the end of the step.
     Crash {
-        /// Their hosts.
+        /// The hosts whose processes are killed.
         hosts: Vec<Target>,
     },
-    /// Hosts lose power: nobody is notified, and what their disks have not synced is gone. They start again at the end.
+    /// Hosts lose power. Their peers are not notified, and unsynced data is lost. The hosts restart at the end of the
+    /// step.
     PowerLoss {
-        /// The hosts.
+        /// The hosts that lose power.
         hosts: Vec<Target>,
-        /// How much of the unsynced bytes of each file reached the disk, from its beginning, in a thousandth.
+        /// The fraction of each file's unsynced bytes that reaches the disk, in thousandths. The earliest bytes
+        /// survive.
         #[serde(default)]
         torn_permille: u16,
     },
-    /// Hosts are lost with all that their disks hold; empty machines take their places at the end of the step.
+    /// Hosts are lost along with their disks. Empty machines replace them at the end of the step.
     Amnesia {
-        /// The hosts.
+        /// The hosts that are replaced.
         hosts: Vec<Target>,
     },
-    /// Processes stand still, as under SIGSTOP; what is sent to them waits.
+    /// Processes are paused, as with `SIGSTOP`. Messages sent to them are queued.
     Pause {
-        /// Their hosts.
+        /// The hosts whose processes are paused.
         hosts: Vec<Target>,
     },
-    /// The threads of real programs run in another order, and single ones stand still in the middle of their work while the others go on.
+    /// The threads of real programs are scheduled in a different order, and individual threads are stalled while the
+    /// other threads continue.
     Interleave {
-        /// The hosts of the programs.
+        /// The hosts that run the programs.
         hosts: Vec<Target>,
-        /// Which order: all that is drawn of it comes from this number.
+        /// The seed for all random scheduling decisions.
         order: u32,
     },
-    /// Clocks are wrong; they are set right at the end of the step.
+    /// Clocks are skewed. They are corrected at the end of the step.
     Skew {
-        /// Whose.
+        /// The hosts whose clocks are skewed.
         hosts: Vec<Target>,
-        /// How.
+        /// The type of skew.
         clock: Skew,
     },
-    /// All links of some hosts are slow.
+    /// All links of the target hosts have extra latency.
     Slow {
-        /// The hosts.
+        /// The hosts whose links are slow.
         hosts: Vec<Target>,
-        /// What their links add.
+        /// The extra latency.
         delay: Delay,
     },
-    /// Some of the messages on all links of some hosts are lost, doubled, overtaken or damaged.
+    /// A fraction of the messages on all links of the target hosts is dropped, duplicated, reordered, delayed or
+    /// corrupted.
     Weather {
-        /// The hosts.
+        /// The hosts whose links are affected.
         hosts: Vec<Target>,
-        /// Which.
+        /// The fault applied to each affected message.
         mishap: MessageFault,
-        /// How many of a thousand messages.
+        /// The fraction of messages affected, in thousandths.
         permille: u16,
     },
-    /// All links of some hosts carry few bytes a second: what is sent queues.
+    /// All links of the target hosts have limited bandwidth, so messages queue up.
     Throttle {
-        /// The hosts.
+        /// The hosts whose links are throttled.
         hosts: Vec<Target>,
-        /// How many bytes a second, in each direction of each link.
+        /// The bandwidth in bytes per second, for each direction of each link.
         bytes_per_s: u32,
     },
-    /// Disks do not do what they are asked to.
+    /// The disks of the target hosts malfunction.
     Disk {
-        /// Whose.
+        /// The hosts whose disks are affected.
         hosts: Vec<Target>,
-        /// What is wrong.
+        /// The type of disk fault.
         trouble: DiskFaultKind,
     },
-    /// Processes are killed, and before they start again at the end of the step, one bit of what their disks hold flips.
-    /// Nothing flips it back.
+    /// Processes are killed, and one bit on each host's disk is flipped before they restart at the end of the step. The
+    /// corruption is permanent.
     FlipBit {
-        /// The hosts.
+        /// The hosts whose disks are corrupted.
         hosts: Vec<Target>,
-        /// Where: at this thousandth of all the bytes.
+        /// The position of the byte, in thousandths of the total size of the stored data.
         at_permille: u16,
-        /// Which of the byte's eight bits.
+        /// The index of the bit within the byte, from 0 to 7.
         bit: u8,
     },
 }
 
-/// How long a slow link keeps the latency that was drawn for it.
+/// How often a slow link's random delay is resampled, in milliseconds.
 const RESAMPLE_INTERVAL_MS: u64 = 50;
 
-/// The hosts that a fault aims at one by one, to be read or to be changed.
+/// Borrows a fault's list of target hosts, or yields `None` if it has no such list. Works with shared and mutable
+/// references.
 macro_rules! hosts_of {
     ($fault:expr) => {
         match $fault {
@@ -237,7 +243,7 @@ macro_rules! hosts_of {
 }
 
 impl Fault {
-    /// The family it belongs to, as findings and claims name it.
+    /// Returns the name of the fault's family, as used in findings and claims.
     pub fn family(&self) -> &'static str {
         self.typed_family().name()
     }
@@ -289,12 +295,12 @@ impl Fault {
         }
     }
 
-    /// The hosts that it aims at one by one; empty for a cut between sides.
+    /// Returns the hosts that the fault targets individually. Empty for partitions that are defined by sides or links.
     pub fn targets(&self) -> &[Target] {
         hosts_of!(self).map_or(&[], Vec::as_slice)
     }
 
-    /// The same fault, aimed at these hosts, if it aims at hosts one by one.
+    /// Returns a copy with the given targets. A fault that has no individual targets is returned unchanged.
     #[must_use]
     pub fn with_targets(&self, targets: Vec<Target>) -> Fault {
         let mut fault = self.clone();
@@ -304,13 +310,14 @@ impl Fault {
         fault
     }
 
-    /// The names of the hosts that it aims at one by one, when `leader` leads.
+    /// Resolves the fault's targets to host names, given the current `leader`.
     #[doc(hidden)]
     pub fn resolve_targets(&self, leader: Option<&str>) -> Vec<String> {
         self.resolve_targets_with_message(leader, None)
     }
 
-    /// The same, when a message from one host to another is under way.
+    /// Like [`Fault::resolve_targets`], but also resolves the sender and receiver targets from the `(from, to)` pair of
+    /// an in-flight message.
     #[doc(hidden)]
     pub fn resolve_targets_with_message(
         &self,
@@ -326,7 +333,8 @@ impl Fault {
         self.targets().iter().filter_map(resolve).collect()
     }
 
-    /// Whether a message from one host to another does not pass while it is there; `hosts` are those that it aims at.
+    /// Returns `true` if the fault blocks messages from `from` to `to` while it is active. `hosts` are the fault's
+    /// resolved targets.
     #[doc(hidden)]
     pub fn blocks(&self, hosts: &[String], from: &str, to: &str) -> bool {
         let contains = |side: &[String], host: &str| side.iter().any(|member| member == host);
@@ -357,7 +365,8 @@ impl Fault {
         }
     }
 
-    /// Whether it has no effect on any run: a cut with fewer than two sides, or a fault without hosts.
+    /// Returns `true` if the fault cannot affect any run, such as a partition with fewer than two sides or a fault
+    /// without targets.
     pub fn is_noop(&self) -> bool {
         match self {
             Fault::Cut { sides, .. } | Fault::Flap { sides, .. } => {
@@ -380,24 +389,24 @@ impl Fault {
         }
     }
 
-    /// Whether processes are down while it lasts.
+    /// Returns `true` if the targets' processes are down while the fault is active.
     pub fn stops_processes(&self) -> bool {
         self.class().stops_processes()
     }
 
-    /// Whether it hits messages one by one.
+    /// Returns `true` if the fault acts on individual messages.
     pub fn affects_messages(&self) -> bool {
         self.class() == FaultClass::Messages
     }
 
-    /// What a cut does with messages; `None` if the fault is no cut.
+    /// Returns how a partition treats messages, or `None` if the fault is not a partition.
     pub fn partition_kind(&self) -> Option<CutKind> {
         match self {
             Fault::Cut { kind, .. }
             | Fault::CutLinks { kind, .. }
             | Fault::Isolate { kind, .. }
             | Fault::Flap { kind, .. } => Some(*kind),
-            // A held message can only be held in both directions.
+            // A link can hold messages only in both directions at once, so a one-way partition must drop them.
             Fault::OneWay { .. } => Some(CutKind::Drop),
             Fault::Crash { .. }
             | Fault::PowerLoss { .. }
@@ -413,7 +422,8 @@ impl Fault {
         }
     }
 
-    /// For a fault that comes and goes, or is drawn anew: how long it is there, and how often, in milliseconds.
+    /// Returns the active time and the period, in milliseconds, of a fault that flaps or is resampled. Returns `None`
+    /// for other faults.
     pub(crate) fn duty_cycle_ms(&self) -> Option<(u64, u64)> {
         match self {
             Fault::Flap { period_ms, .. } | Fault::Skew { clock: Skew::Strobe(_, period_ms), .. } => {

@@ -1,7 +1,7 @@
-//! Flapping links: a cut that comes and goes faster than a system can settle.
+//! Flapping links: a partition that starts and heals faster than the system can stabilize.
 //!
-//! Every time it comes, connections break and time-outs begin; every time it goes, everybody connects again and speaks at
-//! once. Leaders are deposed and elected for as long as it lasts.
+//! Each time the partition starts, connections break and timeouts begin. Each time it heals, all nodes reconnect and
+//! send at once. Leaders are deposed and elected throughout the fault.
 
 use rand::Rng;
 
@@ -10,7 +10,7 @@ use crate::partition::random_cut_kind;
 use crate::target::sample_hosts;
 use crate::{Fault, Nemesis};
 
-/// A random cut, on and off.
+/// Repeatedly starts and heals a random partition.
 pub const FLAPPING: Nemesis = Nemesis {
     name: "flapping",
     about: "partitions and reconnects some hosts repeatedly, from several times per second to once every two seconds",

@@ -1,11 +1,12 @@
-//! Threads of real programs in another order than the usual one: what they do wrong with what they share shows only so.
+//! A nemesis that varies the thread schedule of real programs, to expose race conditions that the default schedule
+//! hides.
 
 use rand::Rng;
 
 use crate::episodes::into_schedule;
 use crate::{Fault, Nemesis, Target};
 
-/// Threads run in other orders all the time.
+/// Randomizes the thread schedule throughout the main phase.
 pub const INTERLEAVE: Nemesis = Nemesis {
     name: "interleave",
     about: "varies the thread schedule of real programs and briefly stalls individual threads",
@@ -24,5 +25,6 @@ pub const INTERLEAVE: Nemesis = Nemesis {
     },
 };
 
-/// How long one order lasts. Each has another mean time between its changes, so that several are better than one.
+/// How long each thread order stays in effect. Each order has a different mean time between switches, so using several
+/// orders finds more bugs.
 const ORDER_DURATION_MS: std::ops::RangeInclusive<u64> = 2000..=10_000;

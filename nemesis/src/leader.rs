@@ -1,5 +1,7 @@
-//! Faults aimed at whoever leads, which nobody knows before the run: the plan says `leader`, and the monitor of the run says who
-//! that is when the fault begins. A system that has no leader is hit at a node drawn in its place.
+//! Faults that target the current leader.
+//!
+//! The leader is not known in advance. The plan contains the placeholder `leader`, which the run's monitor resolves
+//! when the fault begins. In a system without a leader, a random node is targeted instead.
 
 use rand::Rng;
 
@@ -8,7 +10,7 @@ use crate::partition::random_cut_kind;
 use crate::target::TargetSpec;
 use crate::{Fault, Nemesis};
 
-/// The leader is killed, stopped or cut off.
+/// Kills, pauses or isolates the leader.
 pub const LEADER: Nemesis = Nemesis {
     name: "leader",
     about: "kills, pauses or isolates the current leader, or a random node if the system has no leader",

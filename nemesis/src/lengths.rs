@@ -1,4 +1,5 @@
-//! Faults that last as long as real servers need to react: a failover, a lease or a lock takes seconds, and most cuts are over before.
+//! Stretches faults so that real servers have time to react. A failover, a lease or a lock timeout takes seconds, and
+//! most ordinary partitions heal sooner.
 
 use std::time::Duration;
 
@@ -13,14 +14,17 @@ use crate::interleave::INTERLEAVE;
 use crate::power::BLACKOUT;
 use crate::{Nemesis, Schedule, Step};
 
-/// Each range between two of these is drawn as often as any other.
+/// The boundaries of the duration ranges. Each range between two adjacent values is equally likely.
 const RANGES_MS: [u64; 9] = [100, 200, 400, 800, 1600, 3500, 7000, 15_000, 30_000];
 
-/// Those that are about their own timing.
+/// The nemeses whose timing is essential and must not be changed.
 const FIXED_TIMING_NEMESES: [&str; 4] = [FAST_RESTART.name, STAGGERED_RESTART.name, BLACKOUT.name, INTERLEAVE.name];
 
-/// What `nemesis` drew for a main phase of `length`, with other lengths for two of three faults: any from 0.1 to 30 s, or up to 2.5
-/// times one of the server's `timeouts`. Faults that overlap are stretched together, later ones move, and what does not fit is left out.
+/// Varies the fault durations in a schedule that `nemesis` generated for a main phase of `length`.
+///
+/// Two out of three faults get a new duration, either between 0.1 and 30 s or up to 2.5 times one of the server's
+/// `timeouts`. Overlapping faults are stretched together, later faults are shifted, and faults that no longer fit are
+/// dropped.
 pub fn vary_durations(
     rng: &mut ChaCha8Rng,
     nemesis: &Nemesis,
@@ -42,7 +46,7 @@ pub fn vary_durations(
         old_end_ms = end_ms(&episode);
         let old_duration_ms = (old_end_ms - old_start_ms).max(1);
         let new_duration_ms = random_duration_ms(rng, old_duration_ms, timeouts).clamp(1, remaining_ms);
-        // A server that never has the time to recover acknowledges nothing, and has nothing to lose.
+        // Sometimes leave time to recover. A server that never recovers acknowledges no writes, so it cannot lose any.
         let recovery_ms =
             timeouts.choose(rng).filter(|_| rng.random()).map_or(0, |timeout| to_ms(*timeout).min(remaining_ms));
         new_end_ms = new_start_ms + new_duration_ms + recovery_ms;
@@ -67,7 +71,7 @@ fn random_duration_ms(rng: &mut ChaCha8Rng, old_duration_ms: u64, timeouts: &[Du
     }
 }
 
-/// The steps in groups with a healthy time between them.
+/// Groups overlapping steps. No two groups overlap in time.
 fn group_overlapping(mut schedule: Schedule) -> Vec<Schedule> {
     schedule.sort_by_key(|step| step.at_ms);
     let mut groups: Vec<Schedule> = Vec::new();

@@ -109,27 +109,27 @@ pub use crate::compat::in_root::*;
 #[doc(hidden)]
 pub use compat::*;
 
-/// The host that the clients run on: its links can break, but it can't.
+/// The name of the host that runs the clients. Only network faults can affect this host.
 pub const CLIENTS: &str = "clients";
 
-/// The hosts that faults can aim at.
+/// The hosts that faults can target.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cluster {
-    /// The nodes: `n1`, `n2`, ….
+    /// The node names: `n1`, `n2` and so on.
     pub nodes: Vec<String>,
-    /// The host that Redis runs on, if there is one.
+    /// The host that runs Redis, if the system uses Redis.
     pub redis: Option<String>,
-    /// Whether one of the nodes leads, and says so.
+    /// Whether the system has a leader that reports its role.
     pub leads: bool,
 }
 
 impl Cluster {
-    /// The hosts of the system: the nodes, then Redis.
+    /// Returns the system's hosts: the nodes, followed by Redis.
     pub fn hosts(&self) -> Vec<String> {
         self.nodes.iter().chain(&self.redis).cloned().collect()
     }
 
-    /// All hosts of the network: the system's, then the clients'.
+    /// Returns all hosts on the network: the system's hosts, followed by the clients' host.
     pub fn hosts_with_clients(&self) -> Vec<String> {
         let mut hosts = self.hosts();
         hosts.push(CLIENTS.to_owned());
@@ -137,29 +137,29 @@ impl Cluster {
     }
 }
 
-/// The time in which faults are drawn.
+/// The timing parameters of the main phase, during which faults are injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Phase {
-    /// How long the main phase is.
+    /// The length of the main phase.
     pub length: Duration,
-    /// How long the healthy times between faults are, in thousandths of the usual.
+    /// The scale of the fault-free periods between faults, in thousandths of the default.
     pub calm_permille: u32,
 }
 
-/// Draws the faults of a run: one kind, or a mix.
+/// A generator of fault schedules, for one type of fault or a mix.
 #[derive(Clone, Copy)]
 pub struct Nemesis {
-    /// Its name on the command line.
+    /// The name used on the command line.
     pub name: &'static str,
-    /// What it does, in one line.
+    /// A one-line description.
     pub about: &'static str,
-    /// The families of the faults that it draws, as claims name them.
+    /// The fault families that the nemesis generates, as named in claims.
     pub families: &'static [&'static str],
-    /// Draws the faults of a main phase; each ends within it.
+    /// Generates the faults for a main phase. Every fault ends within the phase.
     pub schedule: fn(&mut ChaCha8Rng, &Cluster, Phase) -> Schedule,
 }
 
-/// No faults at all: what must hold here must hold everywhere.
+/// Injects no faults. This is the baseline for every guarantee.
 pub const NONE: Nemesis =
     Nemesis { name: "none", about: "no faults", families: &["none"], schedule: |_, _, _| Schedule::new() };
 

@@ -1,18 +1,18 @@
-//! The limits of a fault: a schedule can come from an untrusted file, and must be checked before it is injected.
+//! Validates faults. A schedule can come from an untrusted file, so it must be checked before it is injected.
 
 use crate::{CLIENTS, Cluster, Delay, DiskFaultKind, Fault, Skew, Target};
 
-/// The longest time that is written in a fault, in milliseconds: a day.
+/// The maximum period or clock offset in a fault, in milliseconds (one day).
 const MAX_TIME_MS: u64 = 24 * 60 * 60 * 1000;
 
-/// How often something may come and go, in milliseconds.
+/// The allowed periods of a flapping partition or a strobing clock, in milliseconds.
 const PERIOD_RANGE_MS: std::ops::RangeInclusive<u64> = 10..=MAX_TIME_MS;
 
-/// The longest delay of a link, in milliseconds.
+/// The maximum delay of a link or a sync, in milliseconds.
 const MAX_DELAY_MS: u64 = 60_000;
 
 impl Fault {
-    /// What is wrong with the fault for a run of `cluster`; `None` if it can be done.
+    /// Returns the reason why the fault cannot be injected into `cluster`, or `None` if the fault is valid.
     pub fn validation_error(&self, cluster: &Cluster) -> Option<String> {
         self.host_error(cluster).or_else(|| self.range_error())
     }
@@ -63,7 +63,7 @@ impl Fault {
         }
     }
 
-    /// The groups of hosts that a cut keeps apart.
+    /// Returns the groups of hosts that a partition separates.
     fn partition_groups(&self) -> Vec<Vec<String>> {
         match self {
             Fault::Cut { sides, .. } | Fault::Flap { sides, .. } => sides.clone(),

@@ -1,16 +1,16 @@
-//! Cuts in a cluster of one host, which has nobody but the clients to be cut off from.
+//! Adapts partitions to a single-host cluster, which can be partitioned only from its clients.
 //!
-//! Nemeses cut the hosts of a system off from one another. A server without peers would never be hit, and every run under cuts alone
-//! would be vacuous.
+//! Nemeses normally partition a system's hosts from each other. A server without peers would never be affected, so
+//! every run with only partitions would be vacuous.
 
 #[doc(hidden)]
 pub use crate::compat::in_lone_host::*;
 use crate::{CLIENTS, Fault, Schedule, Step};
 
-/// The same faults, with every cut between `host`, the only one of its cluster, and the clients.
+/// Replaces every partition in `schedule` with a partition between the clients and `host`, the cluster's only host.
 pub fn partition_from_clients(schedule: Schedule, host: &str) -> Schedule {
     let convert_step = |step: Step| match client_partition(host, &step.fault) {
-        // A cut between sides aims at nobody whose write it could wait for.
+        // A partition between sides has no target host, so it cannot wait for a sync.
         Some(fault) => Step { mid_sync: false, fault, ..step },
         None => step,
     };

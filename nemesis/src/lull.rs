@@ -1,7 +1,7 @@
-//! Lulls: clients ask for a while, and then nobody does, while faults go on.
+//! Lulls: periods in which clients send no requests while faults continue.
 //!
-//! Where everybody writes all the time, the next write mends what the one before it left undone: a node that was not notified of one is notified
-//! of the next, and with it of all. What repairs without a write have to do shows only where none comes.
+//! Under constant writes, each write repairs the damage from the previous write. A node that missed one update receives
+//! the next update and catches up. Bugs in background repair therefore appear only when no write follows.
 
 use std::ops::Range;
 
@@ -12,7 +12,7 @@ use rand_chacha::ChaCha8Rng;
 pub use crate::compat::in_lull::*;
 use crate::{Nemesis, Schedule};
 
-/// The name on the command line. It breaks nothing, but says when clients rest, so that it has no schedule.
+/// Makes clients go idle periodically. This nemesis injects no faults, so its schedule is empty.
 pub const LULL: Nemesis = Nemesis {
     name: "lull",
     about: "not a fault: clients go idle occasionally and at the end of the run",
@@ -20,7 +20,7 @@ pub const LULL: Nemesis = Nemesis {
     schedule: |_, _, _| Schedule::new(),
 };
 
-/// Draws when nobody asks in a main phase of so many milliseconds: the last time is its end.
+/// Generates the idle periods for a main phase of `length_ms`, latest first. The latest period ends with the phase.
 pub fn generate_lulls(rng: &mut ChaCha8Rng, length_ms: u64) -> Vec<Range<u64>> {
     let unit_ms = (length_ms / 10).clamp(1, 1000);
     let mut lulls = Vec::new();

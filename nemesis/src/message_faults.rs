@@ -8,7 +8,7 @@ use crate::episodes::fault_per_episode;
 use crate::target::TargetSpec;
 use crate::{Cluster, Fault, MessageFault, Nemesis, Phase, Schedule};
 
-/// Messages are lost.
+/// Drops messages.
 pub const LOSS: Nemesis = Nemesis {
     name: "loss",
     about: "drops some messages",
@@ -16,7 +16,7 @@ pub const LOSS: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| message_fault_schedule(rng, cluster, phase, MessageFault::Loss),
 };
 
-/// Messages arrive twice.
+/// Delivers messages twice.
 pub const DUPLICATION: Nemesis = Nemesis {
     name: "duplication",
     about: "delivers some messages between nodes twice",
@@ -24,7 +24,7 @@ pub const DUPLICATION: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| message_fault_schedule(rng, cluster, phase, MessageFault::Duplication),
 };
 
-/// Messages are overtaken.
+/// Delivers messages out of order.
 pub const REORDERING: Nemesis = Nemesis {
     name: "reordering",
     about: "delivers some messages between nodes out of order",
@@ -32,7 +32,7 @@ pub const REORDERING: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| message_fault_schedule(rng, cluster, phase, MessageFault::Reordering),
 };
 
-/// Messages are damaged.
+/// Corrupts messages.
 pub const CORRUPTION: Nemesis = Nemesis {
     name: "corruption",
     about: "corrupts some messages, which checksums must detect",
@@ -40,10 +40,10 @@ pub const CORRUPTION: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| message_fault_schedule(rng, cluster, phase, MessageFault::Corruption),
 };
 
-/// Messages are late, or come again late.
+/// Delivers messages late, or delivers late duplicates.
 ///
-/// A message that was sent in an earlier term, or for a transaction that has ended, finds a node that has gone on since. One that is
-/// overtaken by the next seldom does.
+/// A late message can belong to an earlier term or a finished transaction, and reach a node that has since moved on.
+/// Swapping two adjacent messages rarely has that effect.
 pub const LATE: Nemesis = Nemesis {
     name: "late",
     about: "delays individual messages between nodes by up to 2.5 seconds, or delivers a late duplicate",
@@ -57,7 +57,7 @@ pub const LATE: Nemesis = Nemesis {
     },
 };
 
-/// Links are narrow.
+/// Limits the bandwidth of links.
 pub const BANDWIDTH: Nemesis = Nemesis {
     name: "bandwidth",
     about: "limits the bandwidth of links, so that messages queue and arrive late",
@@ -73,7 +73,7 @@ pub const BANDWIDTH: Nemesis = Nemesis {
 const TARGET_SPECS: [TargetSpec; 4] =
     [TargetSpec::AnyHost, TargetSpec::Minority, TargetSpec::AllHosts, TargetSpec::AllHosts];
 
-/// On the links of one host or of all; from one message in a hundred to two of five.
+/// Generates faults that affect 1% to 40% of the messages on the links of one host, a minority or all hosts.
 fn message_fault_schedule(
     rng: &mut ChaCha8Rng,
     cluster: &Cluster,

@@ -1,8 +1,9 @@
-//! Faults between two steps of a protocol: whoever has just sent a message, or is about to get it, is cut off, stopped or killed.
+//! Faults between two steps of a protocol. The sender or receiver of an in-flight message is isolated, paused or
+//! killed.
 //!
-//! Where a protocol is in the middle of something, a message is under way: a vote that is not yet counted, a decision that one has
-//! heard and another has not. Such messages are rare among heartbeats, so that a time that was drawn seldom meets them; here each kind
-//! of message is hit as often as any other.
+//! A protocol is vulnerable while a message is in flight, such as a vote that has not been counted or a decision that
+//! only some nodes have received. These messages are rare compared with heartbeats, so a fault at a random time seldom
+//! coincides with them. These nemeses target every message type equally often.
 
 use std::ops::RangeInclusive;
 
@@ -14,7 +15,7 @@ use crate::episodes::into_schedule;
 use crate::partition::random_cut_kind;
 use crate::{Fault, Nemesis, Phase, Schedule, Target};
 
-/// The ends of messages that are under way are hit.
+/// Isolates, pauses or kills the sender or receiver of an in-flight message.
 pub const MID_MESSAGE: Nemesis = Nemesis {
     name: "mid-message",
     about: "isolates, pauses or kills the sender or receiver of a message in flight, cycling through message types",
@@ -22,7 +23,7 @@ pub const MID_MESSAGE: Nemesis = Nemesis {
     schedule: |rng, _, phase| mid_message_schedule(rng, phase, random_fault),
 };
 
-/// The same for systems that live with dead processes, and not with cuts.
+/// Like [`MID_MESSAGE`], but only kills processes. Intended for systems that tolerate crashes but not partitions.
 pub const MID_MESSAGE_CRASH: Nemesis = Nemesis {
     name: "mid-message-crash",
     about: "kills the sender or receiver of a message in flight, cycling through message types",
@@ -32,14 +33,14 @@ pub const MID_MESSAGE_CRASH: Nemesis = Nemesis {
     },
 };
 
-/// Between two faults.
+/// The gap between two faults.
 const GAP_MS: RangeInclusive<u64> = 100..=1200;
 
-/// How long they last: less than it takes to miss a heartbeat, as a process that is started again at once; about as long as it takes to
-/// elect a leader; longer than any lease.
+/// The three ranges of fault durations: shorter than a missed heartbeat, about as long as an election, and longer than
+/// any lease.
 const DURATIONS_MS: [RangeInclusive<u64>; 3] = [60..=200, 200..=900, 1200..=2500];
 
-/// One fault after another, each of which waits for a message.
+/// Generates a sequence of faults, each of which waits for a message to be in flight.
 fn mid_message_schedule(rng: &mut ChaCha8Rng, phase: Phase, generate_fault: fn(&mut ChaCha8Rng) -> Fault) -> Schedule {
     let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
     let (mut faults, mut end_ms) = (Vec::new(), 0);
@@ -60,7 +61,7 @@ fn mid_message_schedule(rng: &mut ChaCha8Rng, phase: Phase, generate_fault: fn(&
     schedule
 }
 
-/// Either end of the message.
+/// Chooses the sender or the receiver at random.
 fn random_endpoint(rng: &mut ChaCha8Rng) -> Target {
     if rng.random() { Target::Sender } else { Target::Receiver }
 }

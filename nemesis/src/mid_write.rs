@@ -1,9 +1,10 @@
-//! Cuts in the middle of a write: a host is cut off from the others at the moment at which it writes to its disk, and is back
-//! before long.
+//! Partitions in the middle of a write. A host is isolated at the moment it writes to disk, and is reconnected soon
+//! afterward.
 //!
-//! What is asked of all at once then reaches some of them: a value that one node has, an entry in a minority's logs, a vote
-//! that nobody hears of. A cut whose time was drawn mostly falls between two writes, and one that lasts leaves a minority that
-//! answers nobody; here whoever has the half of a write is soon asked again.
+//! A request that is sent to all nodes then reaches only some of them. The result can be a value on a single node, an
+//! entry in a minority's logs, or a vote that is never delivered. A partition at a random time usually falls between
+//! writes, and a long partition leaves a minority that serves no requests. With this nemesis, a node that holds a
+//! partial write soon receives requests again.
 
 use std::ops::RangeInclusive;
 
@@ -14,7 +15,7 @@ use crate::partition::random_cut_kind;
 use crate::target::TargetSpec;
 use crate::{Fault, Nemesis};
 
-/// Hosts are cut off while they write.
+/// Isolates hosts while they write to disk.
 pub const MID_WRITE: Nemesis = Nemesis {
     name: "mid-write",
     about: "partitions one node, the leader, a minority or Redis in the middle of a write, usually briefly",
@@ -45,20 +46,20 @@ pub const MID_WRITE: Nemesis = Nemesis {
     },
 };
 
-/// Who is cut off: whoever writes.
+/// The targets when the nodes write to their own disks.
 const NODE_TARGETS: [TargetSpec; 4] = [TargetSpec::One, TargetSpec::One, TargetSpec::Leader, TargetSpec::Minority];
 
-/// The same where the writes are Redis': what it was asked for is done, and nobody hears of it. Not each time, since nobody gets
-/// anything done then.
+/// The targets when Redis does the writing. Isolating Redis applies a write but loses its response. Redis is chosen
+/// only sometimes, because no request can complete while it is isolated.
 const REDIS_TARGETS: [TargetSpec; 4] = [TargetSpec::Redis, TargetSpec::One, TargetSpec::One, TargetSpec::Minority];
 
-/// Between two cuts.
+/// The gap between two partitions.
 const GAP_MS: RangeInclusive<u64> = 100..=900;
 
-/// How long most of them last: some not as long as a time-out, some as long as it takes to elect a leader.
+/// The duration of most partitions, ranging from less than a timeout to about the length of an election.
 const SHORT_MS: RangeInclusive<u64> = 50..=800;
 
-/// How long one of [`LONG_ONE_IN`] lasts: a node must also come back far behind.
+/// The duration of one in [`LONG_ONE_IN`] partitions, so that some nodes return far behind the others.
 const LONG_MS: RangeInclusive<u64> = 1000..=3000;
 const LONG_ONE_IN: u32 = 4;
 

@@ -1,8 +1,8 @@
-//! One-way cuts: messages of some hosts to others are lost, and those in the other direction arrive.
+//! One-way partitions: messages are dropped in one direction and delivered in the other.
 //!
-//! Real networks do this (a full table in a switch, a firewall rule on one side), and it breaks the reasoning "I hear you, so
-//! you hear me". A connection can still be opened through it, since the simulated network answers for the host; what is then
-//! sent is lost.
+//! Real networks fail this way, for example because of a full switch table or a one-sided firewall rule. The fault
+//! breaks the assumption that a node can reach every peer that it hears from. A connection can still be opened across
+//! the partition, because the simulated network completes the handshake, but the data sent on it is lost.
 
 use rand::Rng;
 
@@ -10,7 +10,7 @@ use crate::episodes::fault_per_episode;
 use crate::target::sample_hosts;
 use crate::{Fault, Nemesis};
 
-/// One host deaf, one host mute, or one half deaf to the other.
+/// Drops all messages to or from one host, or from one half of the hosts to the other half.
 pub const ONE_WAY: Nemesis = Nemesis {
     name: "one-way",
     about: "drops messages from some hosts to others, but not in the opposite direction",
@@ -26,7 +26,7 @@ pub const ONE_WAY: Nemesis = Nemesis {
     },
 };
 
-/// One link, in one direction: the smallest cut there is.
+/// Drops messages on one link in one direction, which is the smallest possible partition.
 pub const ONE_WAY_LINK: Nemesis = Nemesis {
     name: "one-way-link",
     about: "drops messages from one node to one other node, but not in the opposite direction",

@@ -1,9 +1,14 @@
-//! Partitions: the network is cut between groups of hosts.
+//! Network partitions between groups of hosts.
 //!
-//! The shapes are Jepsen's (`jepsen.nemesis`: halves, isolated node, bridge, majorities ring) and those of Majumdar & Niksic,
-//! "Why is random testing effective for partition tolerance bugs?" (POPL 2018: uniform sizes and uniform blocks), and the one
-//! that hurts a shared store most, the store isolated. Each is done in both kinds: a *stall*, through which TCP would
-//! retransmit, and a *drop*, which kills connections ([`CutKind`]).
+//! The partition shapes come from three sources:
+//!
+//! - Jepsen (`jepsen.nemesis`): halves, isolated node, bridge and majorities ring.
+//! - Majumdar & Niksic, "Why is random testing effective for partition tolerance bugs?" (POPL 2018): uniform sizes and
+//!   uniform blocks.
+//! - Isolating the shared store, which is the worst case for systems that have one.
+//!
+//! Each shape comes in two kinds ([`CutKind`]). A *stall* holds messages, as if TCP retransmitted them. A *drop* loses
+//! messages and breaks connections.
 
 use rand::Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
@@ -13,7 +18,7 @@ use crate::episodes::fault_per_episode;
 use crate::target::{TargetSpec, sample_hosts};
 use crate::{CLIENTS, Cluster, CutKind, Fault, Nemesis, Phase, Schedule};
 
-/// Cuts of a random shape and kind, one after another.
+/// Injects a sequence of partitions of random shapes and kinds.
 pub const PARTITION: Nemesis = Nemesis {
     name: "partition",
     about: "partitions the network in varied shapes, or isolates the leader, Redis or the clients; messages are held \
@@ -34,7 +39,7 @@ pub const PARTITION: Nemesis = Nemesis {
     },
 };
 
-/// Two random halves.
+/// Partitions the hosts into two random halves.
 pub const HALVES: Nemesis = Nemesis {
     name: "halves",
     about: "partitions the hosts into two random halves",
@@ -42,7 +47,7 @@ pub const HALVES: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, halves),
 };
 
-/// One node alone.
+/// Isolates one random node.
 pub const ISOLATE_ONE: Nemesis = Nemesis {
     name: "isolate-one",
     about: "isolates one node from the rest of the cluster",
@@ -50,7 +55,7 @@ pub const ISOLATE_ONE: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, isolate_one),
 };
 
-/// Sides of any size, each size equally likely.
+/// Partitions the hosts into two sides, with every side size equally likely.
 pub const UNIFORM_SIZE: Nemesis = Nemesis {
     name: "uniform-size",
     about: "partitions off a random set of hosts, with every set size equally likely",
@@ -58,7 +63,7 @@ pub const UNIFORM_SIZE: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, uniform_size),
 };
 
-/// Several sides.
+/// Partitions the hosts into two or more random groups.
 pub const UNIFORM_BLOCK: Nemesis = Nemesis {
     name: "uniform-block",
     about: "partitions the hosts into two or more groups, assigning each host at random",
@@ -66,7 +71,7 @@ pub const UNIFORM_BLOCK: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, uniform_block),
 };
 
-/// Two halves that one node still reaches.
+/// Partitions the hosts into two halves, with one node connected to both.
 pub const BRIDGE: Nemesis = Nemesis {
     name: "bridge",
     about: "partitions the hosts into two halves, with one node connected to both",
@@ -74,7 +79,7 @@ pub const BRIDGE: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, bridge),
 };
 
-/// Every host sees a majority, and no two see the same.
+/// Partitions the network so that every host reaches a different majority.
 pub const MAJORITIES_RING: Nemesis = Nemesis {
     name: "majorities-ring",
     about: "partitions the network so that every host reaches a different majority",
@@ -84,25 +89,25 @@ pub const MAJORITIES_RING: Nemesis = Nemesis {
 
 const FAMILIES: &[&str] = &["partition"];
 
-/// Draws a cut.
+/// A function that generates a random partition of one shape.
 type Shape = fn(&mut ChaCha8Rng, &Cluster) -> Fault;
 
 fn schedule_with_shape(rng: &mut ChaCha8Rng, cluster: &Cluster, phase: Phase, shape: Shape) -> Schedule {
     fault_per_episode(rng, phase, |rng| shape(rng, cluster))
 }
 
-/// A stall or a drop.
+/// Chooses between a stalling and a dropping partition at random.
 pub(crate) fn random_cut_kind(rng: &mut ChaCha8Rng) -> CutKind {
     if rng.random() { CutKind::Stall } else { CutKind::Drop }
 }
 
-/// `side` against all other hosts of the system.
+/// Partitions `side` from all other hosts of the system.
 pub(crate) fn partition_from_rest(rng: &mut ChaCha8Rng, cluster: &Cluster, side: Vec<String>) -> Fault {
     let rest = cluster.hosts().into_iter().filter(|host| !side.contains(host)).collect();
     Fault::Cut { kind: random_cut_kind(rng), sides: vec![side, rest] }
 }
 
-/// Every host on one of two sides of the same size, or nearly.
+/// Splits the hosts into two sides whose sizes differ by at most one.
 fn halves(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let hosts = cluster.hosts();
     let side = sample_hosts(rng, &hosts, hosts.len() / 2);
@@ -113,17 +118,18 @@ fn isolate_one(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     Fault::Isolate { kind: random_cut_kind(rng), hosts: TargetSpec::One.select(rng, cluster) }
 }
 
-/// Whoever leads alone; one node where nobody does.
+/// Isolates the leader, or a random node if the system has no leader.
 pub(crate) fn isolate_leader(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     Fault::Isolate { kind: random_cut_kind(rng), hosts: TargetSpec::Leader.select(rng, cluster) }
 }
 
-/// Redis alone; one node where there is none.
+/// Isolates Redis, or a random node if the system has no Redis.
 fn isolate_redis(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     Fault::Isolate { kind: random_cut_kind(rng), hosts: TargetSpec::Redis.select(rng, cluster) }
 }
 
-/// Halves again, and the clients with one of them: the nodes of the other are not asked while it lasts.
+/// Splits the hosts into halves and puts the clients on one side. Nodes on the other side receive no requests during
+/// the partition.
 fn halves_with_clients(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let hosts = cluster.hosts();
     let side = sample_hosts(rng, &hosts, hosts.len() / 2);
@@ -148,14 +154,14 @@ fn uniform_block(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
             sides[rng.random_range(0..blocks)].push(host.clone());
         }
         sides.retain(|side| !side.is_empty());
-        // One block of all hosts is no cut.
+        // Retry if all hosts ended up in the same block, because that is not a partition.
         if sides.len() >= hosts.len().min(2) {
             return Fault::Cut { kind: random_cut_kind(rng), sides };
         }
     }
 }
 
-/// The node between the halves is on no side, and so is cut from nobody.
+/// Splits the hosts into halves, except for one bridge node. The bridge is on neither side, so it can reach every host.
 fn bridge(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let bridge_node = sample_hosts(rng, &cluster.nodes, 1);
     let mut hosts: Vec<String> = cluster.hosts().into_iter().filter(|host| !bridge_node.contains(host)).collect();
@@ -164,13 +170,13 @@ fn bridge(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     Fault::Cut { kind: random_cut_kind(rng), sides: vec![hosts, rest] }
 }
 
-/// The hosts stand in a random ring, and each keeps only the links to those at most about a quarter of the ring away, as many as
-/// it takes to reach a majority with itself.
+/// Arranges the hosts in a random ring. Each host keeps links only to its nearest neighbors, up to about a quarter of
+/// the ring in each direction, which is enough to form a majority.
 fn majorities_ring(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let mut ring = cluster.hosts();
     ring.shuffle(rng);
     let size = ring.len();
-    // A majority without oneself is at least half of the ring: half of that on either side, or one more if that is no whole number.
+    // A host needs `size / 2` peers for a majority. Take half of them from each direction, rounding up.
     let reach = (size / 2).div_ceil(2);
     let mut links = Vec::new();
     for a in 0..size {
@@ -182,7 +188,8 @@ fn majorities_ring(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
         }
     }
     if let ([a, b, ..], true) = (ring.as_slice(), links.is_empty()) {
-        // Three hosts: one cut link leaves everybody a majority. Two have no such ring, and lose each other.
+        // The ring is too small to lose any link, so remove one. With three hosts, each still reaches a majority. Two
+        // hosts lose contact.
         links.push((a.clone(), b.clone()));
     }
     Fault::CutLinks { kind: random_cut_kind(rng), links }
@@ -195,7 +202,7 @@ mod tests {
     use super::*;
     use crate::tests::{cluster, rng, seconds};
 
-    /// The two sides of a cut that `shape` draws.
+    /// Returns the sides of the partition that `shape` generates from `seed`.
     fn sides(shape: Shape, seed: u64) -> Vec<Vec<String>> {
         match shape(&mut rng(seed), &cluster(5)) {
             Fault::Cut { sides, .. } => sides,

@@ -1,11 +1,13 @@
-//! Pauses: a process stands still and knows nothing of it, as under SIGSTOP, a long garbage collection or a migrated machine.
-//! When it goes on, its timers have run out, its leases too, and it may still believe that it leads.
+//! Process pauses, such as those caused by `SIGSTOP`, a long garbage collection or a VM migration.
+//!
+//! The process does not notice the pause. When it resumes, its timers and leases have expired, but it may still believe
+//! that it is the leader.
 
 use crate::episodes::fault_per_episode_mid_sync;
 use crate::target::TargetSpec;
 use crate::{Fault, Nemesis};
 
-/// Processes stand still and go on.
+/// Pauses processes and later resumes them.
 pub const PAUSE: Nemesis = Nemesis {
     name: "pause",
     about: "pauses and resumes the processes on one host, the leader, a minority, a majority, all nodes, or Redis",

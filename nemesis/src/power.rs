@@ -1,4 +1,4 @@
-//! Machines that die: power losses, which take what was not synced, and amnesia, which takes the whole disk.
+//! Machine failures. A power loss discards unsynced data, and amnesia erases the whole disk.
 
 use std::ops::RangeInclusive;
 
@@ -9,7 +9,7 @@ use crate::episodes::{fault_per_episode_mid_sync, into_schedule};
 use crate::target::{TargetSpec, sample_hosts};
 use crate::{Cluster, Fault, Nemesis, Target};
 
-/// Hosts lose power, some in the middle of a write.
+/// Cuts the power of hosts, sometimes in the middle of a write.
 pub const POWER_LOSS: Nemesis = Nemesis {
     name: "power-loss",
     about: "cuts the power of one host, a minority or all hosts; unsynced data is lost or partly written",
@@ -24,17 +24,17 @@ pub const POWER_LOSS: Nemesis = Nemesis {
     },
 };
 
-/// Half of the time nothing that was not synced reached the disk.
+/// Generates a power loss. Half of the time all unsynced data is lost, and otherwise a random prefix survives.
 fn power_loss(rng: &mut ChaCha8Rng, hosts: Vec<Target>) -> Fault {
     let torn_permille = if rng.random() { 0 } else { rng.random_range(1..1000) };
     Fault::PowerLoss { hosts, torn_permille }
 }
 
-/// Most hosts lose power at once, in the middle of a write, and soon again.
+/// Cuts the power of most hosts at once in the middle of a write, and does so again soon afterward.
 ///
-/// What one node forgets, others still know: a promise that was given before it was durable is broken only when so many forget it
-/// that a majority is without it. And whoever just came back is in the middle of what comes first: a vote, or a transaction that
-/// somebody left in doubt.
+/// Other nodes usually retain the data that one node loses. A write that was acknowledged before it was durable is lost
+/// only if enough nodes fail that a majority lacks it. The next blackout then interrupts recovery work, such as an
+/// election or the resolution of an in-doubt transaction.
 pub const BLACKOUT: Nemesis = Nemesis {
     name: "blackout",
     about: "briefly cuts the power of most or all hosts in the middle of a write, and again soon afterward",
@@ -60,13 +60,13 @@ pub const BLACKOUT: Nemesis = Nemesis {
     },
 };
 
-/// How long the power is there between two blackouts: some come before all have found together again.
+/// The uptime between two blackouts. Some blackouts start before the cluster has fully recovered.
 const UPTIME_MS: RangeInclusive<u64> = 500..=2500;
 
-/// How long a blackout lasts, with the time for which it waits for a write.
+/// The duration of a blackout, including the time that it waits for a write.
 const OUTAGE_MS: RangeInclusive<u64> = 200..=900;
 
-/// A majority of the nodes, or all but one.
+/// Selects a random set of nodes, ranging in size from a bare majority to all but one.
 fn random_majority(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Vec<Target> {
     let node_count = cluster.nodes.len();
     let majority = node_count / 2 + 1;
@@ -74,7 +74,7 @@ fn random_majority(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Vec<Target> {
     sample_hosts(rng, &cluster.nodes, count).into_iter().map(Target::Host).collect()
 }
 
-/// A machine burns down, and an empty one takes its place.
+/// Replaces a machine with a new machine that has an empty disk.
 pub const AMNESIA: Nemesis = Nemesis {
     name: "amnesia",
     about: "erases the disk of one node or Redis and restarts it",

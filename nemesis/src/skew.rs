@@ -1,8 +1,7 @@
-//! Clock skew: wall clocks that jump, drift or strobe. Timers go on running right: a machine's monotonic clock is not set by
-//! anybody.
+//! Clock skew: wall clocks that jump, drift or strobe. Timers are unaffected, because they use the monotonic clock.
 //!
-//! The sizes span what is seen in the field: milliseconds of a synchronised fleet, and the minutes of a machine whose time
-//! service died (Jepsen draws up to a few hundred seconds).
+//! The offsets cover the range seen in production, from milliseconds in a synchronized fleet to minutes on a machine
+//! whose time service has failed. Jepsen uses offsets of up to a few hundred seconds.
 
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
@@ -11,7 +10,7 @@ use crate::episodes::fault_per_episode;
 use crate::target::TargetSpec;
 use crate::{Fault, Nemesis, Skew};
 
-/// Clocks jump, drift or strobe, and are set right again.
+/// Makes clocks jump, drift or strobe, and later corrects them.
 pub const SKEW: Nemesis = Nemesis {
     name: "skew",
     about: "makes the clocks of one node, a minority, a majority or all nodes jump, drift or oscillate",
@@ -28,13 +27,14 @@ pub const SKEW: Nemesis = Nemesis {
 fn random_skew(rng: &mut ChaCha8Rng) -> Skew {
     match rng.random_range(0..3) {
         0 => Skew::Jump(random_signed(rng, 3, 100_000)),
-        // Up to a fifth: far more than a crystal does, so that it shows within seconds.
+        // Drift by up to 20%. That is far more than a real oscillator drifts, so the effect appears within seconds.
         1 => Skew::Drift(random_signed(rng, 1000, 200_000)),
         _ => Skew::Strobe(random_signed(rng, 3, 10_000), 10 * rng.random_range(2..=100)),
     }
 }
 
-/// From `min` to `max`, every order of magnitude equally likely, ahead or back.
+/// Returns a value with a random sign and a magnitude between `min` and `max`. The order of magnitude is chosen first,
+/// so both small and large values occur.
 fn random_signed(rng: &mut ChaCha8Rng, min: i64, max: i64) -> i64 {
     let mut magnitude = min;
     while magnitude * 10 <= max && rng.random() {

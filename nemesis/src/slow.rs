@@ -1,5 +1,5 @@
-//! Slow links: messages take longer, always as long or now this and now that, and none is lost. What a time-out takes for a
-//! dead peer may be a slow one, whose answer is still to come.
+//! Slow links, which add constant or variable latency without losing messages. A peer that times out may only be slow,
+//! and its response may still arrive.
 
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
@@ -8,7 +8,7 @@ use crate::episodes::fault_per_episode;
 use crate::target::TargetSpec;
 use crate::{Delay, Fault, Nemesis};
 
-/// Links slow down.
+/// Adds latency to links.
 pub const SLOW: Nemesis = Nemesis {
     name: "slow",
     about: "adds constant, uniform or exponential latency to the messages of one host, a minority or all hosts",
@@ -22,7 +22,7 @@ pub const SLOW: Nemesis = Nemesis {
     },
 };
 
-/// From a far data centre to beyond every deadline.
+/// Generates a delay that ranges from the latency of a distant data center to more than any timeout.
 fn random_delay(rng: &mut ChaCha8Rng) -> Delay {
     match rng.random_range(0..3) {
         0 => Delay::Constant(10 * rng.random_range(2..=60)),

@@ -1,52 +1,58 @@
-//! Steps of a schedule: when a fault begins, and for how long it is there.
+//! The steps of a schedule. A step specifies when a fault starts and how long it lasts.
 
 use serde::{Deserialize, Serialize};
 
 use crate::fault::Fault;
 
-/// A fault with its time; it is healed when it has lasted, and in any case at the end of the main phase.
+/// A fault with its start time and duration. The fault is healed after its duration or at the end of the main phase,
+/// whichever comes first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Step {
-    /// Its name, which stays when other steps are removed.
+    /// The step's ID, which stays the same when other steps are removed.
     pub id: u32,
-    /// When it begins, in milliseconds of simulated time.
+    /// The start time, in milliseconds of simulated time.
     pub at_ms: u64,
-    /// How long it lasts, in milliseconds.
+    /// The duration, in milliseconds.
     pub lasts_ms: u64,
-    /// Whether it waits until a host that it hits is in the middle of a sync, or, where it aims at the end of a message, until there is
-    /// one; but not for more than half of its length. What a system does between two steps, or before it is durable, shows in these few
-    /// milliseconds, which a time that was drawn seldom meets.
+    /// Whether the fault waits until a target host is in the middle of a sync. If the fault targets a sender or
+    /// receiver, it waits for a message instead. It waits for at most half of its duration.
+    ///
+    /// Some bugs are exposed only in the few milliseconds between two protocol steps or before a write is durable. A
+    /// random start time rarely falls in that window.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub mid_sync: bool,
-    /// What breaks.
+    /// The fault to inject.
     #[serde(flatten)]
     pub fault: Fault,
 }
 
-/// The faults of a run, in the order in which they begin.
+/// The faults of a run, ordered by start time.
 pub type Schedule = Vec<Step>;
 
 impl Step {
-    /// The latest time at which it begins, in milliseconds, in a main phase that ends at `end_ms`.
+    /// Returns the latest possible start time in milliseconds, for a main phase that ends at `end_ms`.
     #[doc(hidden)]
     pub fn latest_start_ms(&self, end_ms: u64) -> u64 {
         if self.mid_sync { self.at_ms.midpoint(self.clamped_end_ms(end_ms)) } else { self.at_ms }
     }
 
-    /// The same step, with the time at which it began in a run.
+    /// Returns a copy that starts at `at_ms`, the time at which the step actually began in a run. The end time is
+    /// unchanged.
     #[must_use]
     #[doc(hidden)]
     pub fn started_at(&self, at_ms: u64) -> Step {
         Step { at_ms, lasts_ms: self.ends_ms().saturating_sub(at_ms), mid_sync: false, ..self.clone() }
     }
 
-    /// When it is healed, in milliseconds.
+    /// Returns the time at which the fault is healed, in milliseconds.
     pub fn ends_ms(&self) -> u64 {
         self.at_ms.saturating_add(self.lasts_ms)
     }
 
-    /// When it is really there, from and to, in milliseconds, in a main phase that ends at `end_ms`: once and for its whole
-    /// length, or again and again for a fault that comes and goes or is drawn anew.
+    /// Returns the `(start, end)` intervals in milliseconds during which the fault is active, for a main phase that
+    /// ends at `end_ms`.
+    ///
+    /// Most faults have a single interval. A fault that flaps or is resampled has one interval per period.
     #[doc(hidden)]
     pub fn pulses(&self, end_ms: u64) -> Vec<(u64, u64)> {
         let until_ms = self.clamped_end_ms(end_ms);
@@ -58,14 +64,14 @@ impl Step {
             .collect()
     }
 
-    /// How many pulses those are.
+    /// Returns the number of intervals in [`Step::pulses`].
     #[doc(hidden)]
     pub fn pulse_count(&self, end_ms: u64) -> u64 {
         let lasts_ms = self.clamped_end_ms(end_ms) - self.at_ms;
         self.fault.duty_cycle_ms().map_or(1, |(_, period_ms)| lasts_ms.div_ceil(period_ms))
     }
 
-    /// When it is healed in a main phase that ends at `end_ms`: it is there for a moment at least.
+    /// Returns the end time, capped at `end_ms`. The fault always lasts at least one millisecond.
     fn clamped_end_ms(&self, end_ms: u64) -> u64 {
         self.ends_ms().min(end_ms).max(self.at_ms.saturating_add(1))
     }

@@ -1,7 +1,8 @@
-//! A swarm: per seed another mix of fault families, each at another rate.
+//! Swarm testing: each seed gets a different mix of fault families, each at a different rate.
 //!
-//! Groce, Zhang, Eide, Chen & Regehr, "Swarm Testing" (ISSTA 2012): leaving features out finds more than always using all of them,
-//! because some hide the bugs of others: a cluster that is cut all the time never gets far enough to lose a write in a crash.
+//! Omitting some features finds more bugs than always using all of them, because one feature can hide the bugs of
+//! another (Groce, Zhang, Eide, Chen & Regehr, "Swarm Testing", ISSTA 2012). For example, a cluster that is always
+//! partitioned never makes enough progress to lose a write in a crash.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +15,8 @@ use serde::{Deserialize, Serialize};
 pub use crate::compat::in_swarm::*;
 use crate::{Nemesis, Schedule};
 
-/// The name on the command line. What it draws depends on the system, so that it has no schedule of its own.
+/// Selects a different mix of nemeses for each seed. The mix depends on the system, so this nemesis has no schedule of
+/// its own.
 pub const SWARM: Nemesis = Nemesis {
     name: "swarm",
     about: "a different mix of the tolerated fault families for each seed, at varying rates (all families with \
@@ -23,29 +25,30 @@ pub const SWARM: Nemesis = Nemesis {
     schedule: |_, _, _| Schedule::new(),
 };
 
-/// The shortest and the longest healthy time between the faults of one family, in a thousandth of what is usual: with several
-/// families at once, less often each.
+/// The range for the fault-free time between faults of one family, in thousandths of the default. It favors long gaps
+/// because several families are active at once.
 const CALM_PERMILLE: std::ops::RangeInclusive<u32> = 500..=5000;
 
-/// A nemesis of a swarm, and its rate.
+/// One nemesis in a swarm, and its fault rate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Member {
-    /// Its name.
+    /// The name of the nemesis.
     pub nemesis: String,
-    /// How long the healthy times between its faults are, in a thousandth of what is usual.
+    /// The scale of the fault-free periods between its faults, in thousandths of the default.
     pub calm_permille: u32,
 }
 
 impl Member {
-    /// About how many seconds there are from one of its faults to the next: 3 that it lasts, and 2.5 usual healthy ones.
+    /// Returns the approximate number of seconds from one fault to the next: a mean duration of 3 s plus a scaled mean
+    /// gap of 2.5 s.
     pub fn mean_interval_secs(&self) -> u32 {
         3 + 25 * self.calm_permille / 10_000
     }
 }
 
-/// Draws which of the `allowed` families are on, and for each a nemesis of `nemeses` that draws no fault of a family
-/// that is off.
+/// Enables a random subset of the `allowed` families. For each enabled family, chooses a nemesis from `nemeses` that
+/// generates only faults of enabled families.
 pub fn generate_mix(rng: &mut ChaCha8Rng, allowed: &BTreeSet<&str>, nemeses: &[&Nemesis]) -> Vec<Member> {
     let enabled = choose_families(rng, allowed);
     let mut members = Vec::new();
@@ -63,14 +66,16 @@ pub fn generate_mix(rng: &mut ChaCha8Rng, allowed: &BTreeSet<&str>, nemeses: &[&
     members
 }
 
-/// The fewest families of which a mix is of few or of most.
+/// With at least this many allowed families, a mix contains either a few of them or most of them.
 const BIMODAL_THRESHOLD: usize = 5;
 
-/// The most families of a mix of few.
+/// The maximum number of families in a small mix.
 const MAX_SMALL_MIX: usize = 3;
 
-/// Each family is on in about half of the seeds. Of many families that would nearly always be half of them at once, under which
-/// a system does little else than to start again: so a mix is of few, or else of most.
+/// Chooses the enabled families, so that each family is enabled for about half of the seeds.
+///
+/// With many families, independent coin flips would almost always enable about half of them, and the system would do
+/// little but restart. A mix therefore contains either a few families or most of them.
 fn choose_families<'f>(rng: &mut ChaCha8Rng, allowed: &BTreeSet<&'f str>) -> BTreeSet<&'f str> {
     let candidates: Vec<&str> = allowed.iter().copied().collect();
     if candidates.len() <= 1 {
@@ -83,7 +88,7 @@ fn choose_families<'f>(rng: &mut ChaCha8Rng, allowed: &BTreeSet<&'f str>) -> BTr
         let count = rng.random_range(1..=MAX_SMALL_MIX);
         return candidates.choose_multiple(rng, count).copied().collect();
     }
-    // With the mixes of few, 2 of all on average, each is on in 45 of 100 seeds.
+    // A small mix has two families on average. This rate enables each family for 45% of all seeds.
     let percent = 90 - 200 / u32::try_from(candidates.len()).unwrap_or(u32::MAX);
     candidates.into_iter().filter(|_| rng.random_ratio(percent, 100)).collect()
 }
@@ -98,7 +103,7 @@ mod tests {
     #[test]
     fn each_allowed_family_appears_in_about_half_of_the_seeds() {
         let small_set: BTreeSet<&str> = ["partition", "crash", "pause", "skew", "loss"].into();
-        // A family of which no nemesis is without faults of another one is there less often.
+        // Exclude families whose nemeses all generate faults of a second family, because they appear less often.
         let full_set: BTreeSet<&str> = ALL_NEMESES
             .iter()
             .filter(|nemesis| nemesis.families.len() == 1)

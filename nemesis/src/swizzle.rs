@@ -1,5 +1,7 @@
-//! Swizzle-clogging, as `FoundationDB`'s tests do it: a random subset of the nodes is cut off one by one, and let in again one
-//! by one in another order, so that the cluster passes through many small and unusual partitions in a row.
+//! Swizzle-clogging, as in the `FoundationDB` tests.
+//!
+//! A random subset of the nodes is isolated one at a time, and then reconnected one at a time in a different order. The
+//! cluster passes through many small, unusual partitions in quick succession.
 
 use rand::Rng;
 use rand::seq::SliceRandom;
@@ -9,7 +11,7 @@ use crate::partition::random_cut_kind;
 use crate::target::sample_hosts;
 use crate::{Fault, Nemesis, Target};
 
-/// Nodes are cut off one by one, and come back in another order.
+/// Isolates nodes one at a time and reconnects them in a different order.
 pub const SWIZZLE: Nemesis = Nemesis {
     name: "swizzle",
     about: "isolates several nodes one at a time, then reconnects them in a different order",
@@ -22,7 +24,7 @@ pub const SWIZZLE: Nemesis = Nemesis {
             let (kind, count) = (random_cut_kind(rng), clogged.len() as u64);
             let mut reconnect_order: Vec<u64> = (0..count).collect();
             reconnect_order.shuffle(rng);
-            // The first half of the episode clogs, the second unclogs.
+            // Nodes are isolated in the first half of the episode and reconnected in the second half.
             let interval_ms = lasts_ms / (2 * count);
             for ((node, isolate_order), returns) in clogged.into_iter().zip(0..).zip(reconnect_order) {
                 let fault = Fault::Isolate { kind, hosts: vec![Target::Host(node)] };

@@ -1,4 +1,5 @@
-//! Whom a fault hits: a host by its name, whichever node leads when the fault begins, or who has just sent a message or is to get it.
+//! The targets of a fault: a named host, the leader at the time the fault begins, or the sender or receiver of an
+//! in-flight message.
 
 use std::fmt;
 
@@ -10,35 +11,36 @@ use crate::Cluster;
 #[doc(hidden)]
 pub use crate::compat::in_target::*;
 
-/// The word that stands for the leader wherever a host is named. No node can have this name.
+/// The reserved host name for the current leader. No node can have this name.
 pub const LEADER: &str = "leader";
 
-/// The word that stands for a leader that no fault has hit yet. No node can have this name.
+/// The reserved host name for a leader that no active fault affects. No node can have this name.
 pub const NEXT_LEADER: &str = "next-leader";
 
-/// The words that stand for the two ends of a message that is under way. No node can have these names.
+/// The reserved host name for the sender of an in-flight message. No node can have this name.
 pub const SENDER: &str = "sender";
-/// See [`SENDER`].
+/// The reserved host name for the receiver of an in-flight message. No node can have this name.
 pub const RECEIVER: &str = "receiver";
 
-/// A host that a fault aims at.
+/// A host that a fault targets.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub enum Target {
-    /// The node that says that it leads when the fault begins; nobody, if none says so.
+    /// The node that claims to be the leader when the fault begins. If no node does, the fault has no target.
     Leader,
-    /// The node that leads after another fell: a step that waits for a sync waits for a leader that no fault in force hits.
+    /// The successor of a deposed leader. A step that waits for a sync waits for a leader that no active fault affects.
     NextLeader,
-    /// The node that has just sent another a message of a kind that faults met less often than others; nobody, if none has.
+    /// The node that has just sent a message of a type that faults have targeted less often than other types. If there
+    /// is no such message, the fault has no target.
     Sender,
-    /// The node that is about to get it.
+    /// The node that is about to receive the message described under `Sender`.
     Receiver,
-    /// The host of this name.
+    /// The host with this name.
     Host(String),
 }
 
 impl Target {
-    /// Whether it is an end of a message that is under way.
+    /// Returns `true` if the target is the sender or receiver of an in-flight message.
     pub fn is_message_endpoint(&self) -> bool {
         matches!(self, Target::Sender | Target::Receiver)
     }
@@ -74,31 +76,32 @@ impl fmt::Display for Target {
     }
 }
 
-/// How many of which hosts a fault is drawn for.
+/// A rule for selecting the targets of a generated fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TargetSpec {
-    /// One node.
+    /// One random node.
     One,
-    /// Less than half of the nodes, as many as that can be.
+    /// The largest minority of the nodes, but at least one node.
     Minority,
-    /// At most a third of the nodes, but one: what a Byzantine quorum survives.
+    /// Fewer than a third of the nodes, but at least one node. This is the number of failures that a Byzantine quorum
+    /// tolerates.
     MinorityThird,
-    /// The least number of nodes that is more than half.
+    /// The smallest majority of the nodes.
     Majority,
     /// Every node.
     All,
-    /// Whoever leads; one node where nobody does.
+    /// The leader, or one random node if the system has no leader.
     Leader,
-    /// Redis; one node where there is none.
+    /// Redis, or one random node if the system has no Redis.
     Redis,
-    /// Any one host, Redis among them.
+    /// One random host, which may be Redis.
     AnyHost,
-    /// Every host, Redis among them.
+    /// Every host, including Redis.
     AllHosts,
 }
 
 impl TargetSpec {
-    /// Draws the hosts, in the order of the cluster.
+    /// Selects the hosts at random, and returns them in cluster order.
     pub(crate) fn select(self, rng: &mut ChaCha8Rng, cluster: &Cluster) -> Vec<Target> {
         let node_count = cluster.nodes.len();
         let hosts = match self {
@@ -117,13 +120,13 @@ impl TargetSpec {
         hosts.into_iter().map(Target::Host).collect()
     }
 
-    /// Draws one of `specs`, then its hosts.
+    /// Picks one of `specs` at random and selects its hosts.
     pub(crate) fn select_from_any(specs: &[TargetSpec], rng: &mut ChaCha8Rng, cluster: &Cluster) -> Vec<Target> {
         specs.choose(rng).expect("the list of targets is not empty").select(rng, cluster)
     }
 }
 
-/// A random `count` of `hosts`, in their order.
+/// Returns `count` randomly chosen hosts, in their original order.
 pub fn sample_hosts(rng: &mut ChaCha8Rng, hosts: &[String], count: usize) -> Vec<String> {
     let mut indexes: Vec<usize> = (0..hosts.len()).collect();
     indexes.shuffle(rng);

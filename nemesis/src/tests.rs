@@ -1,4 +1,4 @@
-//! What the tests of this package share, and what holds for every nemesis.
+//! Shared test helpers, and tests of properties that every nemesis must have.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ pub(crate) fn seconds(seconds: u64) -> Phase {
     Phase { length: Duration::from_secs(seconds), calm_permille: 1000 }
 }
 
-/// Nodes `n1` to `n<nodes>`, of which one leads, and Redis.
+/// Returns a cluster with nodes `n1` to `n<nodes>`, a leader and a Redis host.
 pub(crate) fn cluster(nodes: usize) -> Cluster {
     Cluster { nodes: (1..=nodes).map(|n| format!("n{n}")).collect(), redis: Some("redis".into()), leads: true }
 }

@@ -1,8 +1,8 @@
-//! Disks of different speeds: on most nodes a sync takes many times as long as on the others, for as long as the run lasts.
+//! Disks of different speeds. For the whole run, a sync on most nodes takes many times longer than on the other nodes.
 //!
-//! Where all disks are equally fast, a write is durable everywhere before anybody who was told of it can ask again, so that a
-//! node that does not wait for a sync, its own or another's, looks right. Here the fast ones have it long before a majority does,
-//! and whoever does not wait for one meets those that lack it.
+//! When all disks are equally fast, a write is durable everywhere before a client that saw it can send another request.
+//! A node that fails to wait for a local or remote sync then appears correct. With uneven disks, the fast nodes have a
+//! write long before a majority does, so a missing wait exposes the nodes that lack the write.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -15,8 +15,9 @@ pub use crate::compat::in_uneven_disks::*;
 use crate::target::sample_hosts;
 use crate::{Cluster, Nemesis, Schedule};
 
-/// The name on the command line. It breaks nothing, but says what the machines are like, so that it has no schedule. Who can't
-/// live with slow messages can't live with this: an answer that waits for a disk comes late, too.
+/// Gives most nodes slower disks. This nemesis injects no faults, so its schedule is empty.
+///
+/// It belongs to the `slow` family because a response that waits for a slow disk also arrives late.
 pub const UNEVEN_DISKS: Nemesis = Nemesis {
     name: "uneven-disks",
     about: "not a fault: most nodes have slower disks than the rest for the whole run",
@@ -24,17 +25,22 @@ pub const UNEVEN_DISKS: Nemesis = Nemesis {
     schedule: |_, _, _| Schedule::new(),
 };
 
-/// The same for nodes of which one leads: with a slower disk it is late with its heartbeats, and deposed again and again. These
-/// are just slow enough for an answer to be there before its sync has ended.
+/// A milder version of [`UNEVEN_DISKS`] for systems with a leader.
+///
+/// A leader with a very slow disk would send late heartbeats and be deposed repeatedly. These disks are just slow
+/// enough for a response to arrive before its sync completes.
 pub const BUSY_DISKS: Nemesis = Nemesis {
     name: "busy-disks",
     about: "not a fault: most nodes have slightly slower disks than the rest for the whole run",
     ..UNEVEN_DISKS
 };
 
-/// Draws how long a sync takes on the hosts whose disks are slower than usual, in milliseconds, as `disks` is one of these two: on
-/// the least majority of the nodes, and never longer than peers wait for one another. All wait for Redis' disk, which is only a little
-/// slower: long enough for a reader to be told of a write that is not yet durable.
+/// Generates the sync time in milliseconds for each host with a slow disk. `disks` is [`UNEVEN_DISKS`] or
+/// [`BUSY_DISKS`].
+///
+/// The smallest majority of the nodes gets slow disks, with sync times below the timeouts between peers. All nodes
+/// depend on the Redis disk, so that disk is only slightly slower: enough for a reader to see a write that is not yet
+/// durable.
 pub fn generate_sync_times(rng: &mut ChaCha8Rng, cluster: &Cluster, disks: &Nemesis) -> BTreeMap<String, u64> {
     let tens_ms = if disks.name == BUSY_DISKS.name { BUSY_TENS_MS } else { 5..=20 };
     let slow_nodes = sample_hosts(rng, &cluster.nodes, cluster.nodes.len() / 2 + 1);
@@ -44,7 +50,7 @@ pub fn generate_sync_times(rng: &mut ChaCha8Rng, cluster: &Cluster, disks: &Neme
     sync_times_ms
 }
 
-/// How many times ten milliseconds a sync takes that is a little slower.
+/// The sync time of a slightly slow disk, in units of 10 ms.
 const BUSY_TENS_MS: RangeInclusive<u64> = 3..=6;
 
 #[cfg(test)]

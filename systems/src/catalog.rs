@@ -1,4 +1,4 @@
-//! The systems: one line each.
+//! The tables of built-in systems.
 
 use netsplit_runtime::catalog::Catalog;
 
@@ -9,7 +9,7 @@ use crate::supervisor;
 use crate::system::System;
 use crate::{groups, leader, mailbox, registry as names};
 
-/// The systems; the first is run if none is named.
+/// The built-in systems. The first entry is the default.
 pub const SYSTEMS: &[System] = &[
     shortener::redis::REDIS,
     shortener::redis::weakened::REDIS_EVERYSEC,
@@ -55,7 +55,8 @@ pub const SYSTEMS: &[System] = &[
     shortener::atomic_commit::THREE_PHASE_COMMIT,
 ];
 
-/// More systems with a rule left out: bugs that netsplit must find. Their right twins are above.
+/// Additional buggy variants, each with a deliberate bug that netsplit must find. The correct implementations are in
+/// [`SYSTEMS`].
 pub const BUGGY_VARIANTS: &[System] = &[
     shortener::redis::weakened::REDIS_RESEND,
     shortener::redis::weakened::REDIS_CAS_RACE,
@@ -90,7 +91,7 @@ pub const BUGGY_VARIANTS: &[System] = &[
     supervisor::weakened::SUPERVISOR_NO_HANDOFF,
 ];
 
-/// Systems for the tests of netsplit itself, which no list shows.
+/// Deliberately broken systems for netsplit's own tests. They are hidden from all listings.
 const TEST_SYSTEMS: &[System] = &[
     crate::planted::REAL_CLOCK,
     crate::planted::NO_RECOVERY,

@@ -1,21 +1,22 @@
-//! Which node owns a key: consistent hashing (Karger et al., STOC 1997), with many points for each node on one ring.
+//! Assigns keys to nodes by consistent hashing (Karger et al., STOC 1997). Each node has many points (virtual nodes) on
+//! the ring.
 
 use std::sync::Arc;
 
 use md5::{Digest, Md5};
 
-/// How many points each node has.
+/// The number of points that each node has on the ring.
 const POINTS_PER_NODE: usize = 512;
 
-/// A ring of nodes.
+/// A consistent hash ring.
 #[derive(Clone, Debug)]
 pub struct Ring {
-    /// Every point with its node, in the order of the points.
+    /// Each point on the ring and the node that owns it, sorted by point.
     points: Vec<(u64, Arc<str>)>,
 }
 
 impl Ring {
-    /// The ring of these nodes: node's point `i` is the hash of its name followed by `i`.
+    /// Builds the ring for `nodes`. Point `i` of a node is the hash of the node's name followed by `i`.
     pub fn new(nodes: &[Arc<str>]) -> Ring {
         let mut points: Vec<(u64, Arc<str>)> = nodes
             .iter()
@@ -25,14 +26,14 @@ impl Ring {
         Ring { points }
     }
 
-    /// The node whose point is the first one strictly greater than the key's hash, around the ring.
+    /// Returns the node that owns the first point strictly greater than the key's hash, wrapping around the ring.
     pub fn owner(&self, key: &str) -> &Arc<str> {
         let hash = hash(key);
         let index = self.points.partition_point(|(point, _)| *point <= hash);
         &self.points[index % self.points.len()].1
     }
 
-    /// The node that owns the key once `removed_node` has left the ring; `None` if nobody else is on it.
+    /// Returns the node that would own `key` if `removed_node` left the ring, or `None` if the ring has no other node.
     pub fn next_owner(&self, key: &str, removed_node: &str) -> Option<&Arc<str>> {
         let hash = hash(key);
         let (before, after) = self.points.split_at(self.points.partition_point(|(point, _)| *point <= hash));
@@ -40,7 +41,7 @@ impl Ring {
     }
 }
 
-/// The last 8 bytes of the MD5 of a key, as a little-endian number.
+/// Returns the last 8 bytes of the key's MD5 digest as a little-endian integer.
 fn hash(key: &str) -> u64 {
     let digest = Md5::digest(key.as_bytes());
     digest[8..].iter().rev().fold(0, |number, byte| number << 8 | u64::from(*byte))

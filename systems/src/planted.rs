@@ -1,7 +1,8 @@
-//! Systems with planted bugs, for the tests of netsplit itself: a leak that `netsplit check-determinism` must find, a node that
-//! does not come back, which the final reads must find, one that panics, and those that no thread can contain, which a campaign must
-//! survive.
-//! No list shows them.
+//! Deliberately broken systems for testing netsplit itself. They do not appear in any list of systems.
+//!
+//! They include nondeterminism that `netsplit check-determinism` must detect, a node that never recovers and must fail
+//! the final reads, and a node that panics. Others hang, abort or exhaust memory. A thread cannot contain those
+//! failures, but a campaign must survive them.
 
 use std::future::pending;
 use std::time::{Duration, SystemTime};
@@ -12,7 +13,7 @@ use crate::node::{HTTP_PORT, Node, NodeError, spawn};
 use crate::shortener::redis::REDIS;
 use crate::system::System;
 
-/// The link shortener on Redis, but when a node greets the others depends on the real clock.
+/// The Redis link shortener, except that the real clock determines when nodes connect to their peers.
 pub const REAL_CLOCK: System = System {
     name: "planted-real-clock",
     about: "self-test: nodes use the real clock to schedule connections, so runs are nondeterministic",
@@ -23,26 +24,27 @@ pub const REAL_CLOCK: System = System {
     ..REDIS
 };
 
-/// Again and again, so that two processes can't come to the same run by chance.
+/// Connects to every peer repeatedly, so that two processes cannot produce the same run by chance.
 async fn connect_to_peers_repeatedly(node: Node) {
     loop {
         tokio::time::sleep(delay_from_real_clock()).await;
         for peer in &node.peers {
-            // Whether it answers is all the same: the record of messages has it.
+            // The result does not matter, because the message log records the attempt either way.
             let _ = node.net.connect(peer, HTTP_PORT, Duration::from_secs(1)).await;
         }
     }
 }
 
-/// Up to a second, by the microsecond at which it is asked: two processes hardly ever ask at the same one.
+/// Returns a delay of up to one second, derived from the microseconds of the real clock. Two processes almost never get
+/// the same value.
 #[expect(clippy::disallowed_methods, reason = "the determinism check must detect this use of the real clock")]
 fn delay_from_real_clock() -> Duration {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     Duration::from_millis(u64::from(now.subsec_micros() % 1000))
 }
 
-/// The link shortener on Redis, but a node that was killed waits for an operator instead of serving again. Nothing that it ever
-/// answered is wrong.
+/// The Redis link shortener, except that a killed node never serves requests again, as if it were waiting for an
+/// operator. It never returns a wrong response.
 pub const NO_RECOVERY: System = System {
     name: "planted-no-recovery",
     about: "self-test: a node never serves requests again after a crash",
@@ -50,7 +52,7 @@ pub const NO_RECOVERY: System = System {
     ..REDIS
 };
 
-/// The link shortener on Redis, but a task of `n2` breaks an invariant of its own after two seconds.
+/// The Redis link shortener, except that a task on `n2` panics after two seconds.
 pub const PANICS: System = System {
     name: "planted-panic",
     about: "self-test: a task on n2 panics after two seconds",
@@ -61,7 +63,7 @@ pub const PANICS: System = System {
     ..REDIS
 };
 
-/// The link shortener on Redis, but a task of `n2` never gives its thread back.
+/// The Redis link shortener, except that a task on `n2` spins forever without yielding.
 pub const HANGS: System = System {
     name: "planted-hang",
     about: "self-test: a task on n2 enters an infinite loop after two seconds",
@@ -76,7 +78,7 @@ pub const HANGS: System = System {
     ..REDIS
 };
 
-/// The link shortener on Redis, but `n2` ends the whole process.
+/// The Redis link shortener, except that `n2` aborts the whole process.
 pub const ABORTS: System = System {
     name: "planted-abort",
     about: "self-test: n2 aborts the process after two seconds",
@@ -90,14 +92,14 @@ pub const ABORTS: System = System {
     ..REDIS
 };
 
-/// The link shortener on Redis, but `n2` takes memory and takes memory.
+/// The Redis link shortener, except that `n2` allocates an excessive amount of memory.
 pub const EXHAUSTS_MEMORY: System = System {
     name: "planted-hog",
     about: "self-test: n2 exhausts its memory after two seconds",
     start: |node| {
         run_later_on_n2(&node, || {
             let mut allocations = Vec::new();
-            // An end, far beyond every bound, so that a bound that fails costs a machine nothing.
+            // Stop at 4 GiB, far above any memory limit, so that a broken limit cannot exhaust the machine's memory.
             while allocations.len() < 4096 {
                 allocations.push(vec![1_u8; 1 << 20]);
             }

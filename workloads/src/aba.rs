@@ -1,7 +1,9 @@
-//! `aba`: what was there before is there again: aliases come and go, and share a few urls in turn.
+//! The `aba` workload, in which old values recur. Aliases are claimed and deleted repeatedly, and they reuse a few
+//! URLs.
 //!
-//! Whoever takes a value for a version believes that nothing has happened between A and A, though B was there: the ABA problem.
-//! So a compare-and-set succeeds whose link was deleted and claimed again, or a claim by somebody who was too late.
+//! A system that uses a value as a version cannot tell that the value changed from A to B and back to A. This is the
+//! ABA problem. For example, a compare-and-set may succeed although its link was deleted and claimed again, or a late
+//! claim may succeed.
 
 use netsplit_checker::models;
 use netsplit_runtime::system::Offer;
@@ -12,7 +14,7 @@ use crate::op::{KeyRotation, generate_scripts, read_all_keys};
 use crate::register::invoke;
 use crate::{Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `aba` workload.
 pub const ABA: Workload = Workload {
     name: "aba",
     about: "claim, update, compare-and-set and delete aliases using only three URLs, so that old values recur (ABA)",
@@ -25,10 +27,10 @@ pub const ABA: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
-/// Aliases get few operations each: where values repeat, a long history of one takes long to check.
+/// Each alias gets only a few operations, because long histories with repeated values are slow to check.
 const ALIASES: KeyRotation = KeyRotation { active_keys: 2, ops_per_key: 20 };
 
-/// At most this many urls take turns as the target of an alias.
+/// The number of distinct URLs that each alias can point to.
 const URLS_PER_ALIAS: usize = 3;
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {

@@ -1,5 +1,5 @@
-//! `append`: transactions that append to the histories of links and read them. Every number is appended once, so a list that
-//! was read tells the order of all appends before it.
+//! The `append` workload: transactions that append to and read the history lists of links. Each number is appended only
+//! once, so a read reveals the order of all earlier appends to its list.
 //!
 //! Source: Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations", VLDB 2020.
 
@@ -23,7 +23,7 @@ use crate::op::generate_scripts;
 use crate::transaction::{self, TXN, step};
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `append` workload.
 pub const APPEND: Workload = Workload {
     name: "append",
     about: "run transactions that append to and read several lists; checks for Adya's isolation anomalies",
@@ -38,8 +38,10 @@ pub const APPEND: Workload = Workload {
     pure: is_read_only,
 };
 
-/// The same, with more reads, of lists that nobody appends to any more. A node that missed an append for ever, because it took
-/// another for committed in its place, is asked only when it leads, and that may be much later.
+/// Like [`APPEND`], but also reads lists that no longer receive appends.
+///
+/// A node may permanently miss an append because it treated a different entry as committed. That node serves reads only
+/// when it becomes the leader, which may be much later.
 pub const REVISIT: Workload = Workload {
     name: "revisit",
     about: "like `append`, but also reread lists long after their last append; checks that no element disappears",
@@ -49,18 +51,18 @@ pub const REVISIT: Workload = Workload {
 
 const DEFAULT_KEYS: KeyDistribution = KeyDistribution::DEFAULT_FOR_TRANSACTIONS;
 
-/// Its transactions on these lists.
+/// Generates the transactions of the `append` workload for the given lists.
 pub fn generate_with_keys(rng: &mut ChaCha8Rng, shape: &Shape, lists: KeyDistribution) -> Vec<Script> {
     generate_transactions(rng, shape, lists, |_, _| None)
 }
 
-/// Half of the time one of the lists that are not in use any more, if there are any.
+/// Chooses one of the `retired` lists half of the time. Returns `None` otherwise, or if no list has been retired.
 fn pick_retired_list(rng: &mut ChaCha8Rng, retired: usize) -> Option<usize> {
     (retired > 0 && rng.random()).then(|| rng.random_range(0..retired))
 }
 
-/// Transactions on the lists of one round after the other; `redirect_read` may say another list for a read, of so many
-/// earlier ones.
+/// Generates transactions on a rotating set of lists. Given the number of retired lists, `redirect_read` may redirect a
+/// read to one of them.
 fn generate_transactions(
     rng: &mut ChaCha8Rng,
     shape: &Shape,
@@ -85,7 +87,7 @@ fn generate_transactions(
     })
 }
 
-/// One read of each round's lists, as one transaction.
+/// Returns the final reads, which cover every list in groups of one transaction each.
 fn finale(scripts: &[Script]) -> Vec<Op> {
     let steps = scripts.iter().flatten().flat_map(|planned| &planned.op.args);
     let mut lists: Vec<&str> = steps.filter_map(|step| step[1].as_str()).collect();
@@ -95,7 +97,7 @@ fn finale(scripts: &[Script]) -> Vec<Op> {
     lists.chunks(DEFAULT_KEYS.in_use).map(read).collect()
 }
 
-/// Whether a transaction only reads.
+/// Returns `true` if the transaction is read-only.
 fn is_read_only(op: &Op) -> bool {
     op.args.iter().all(|step| step[0] == "r")
 }
@@ -121,7 +123,8 @@ mod tests {
 
     use super::*;
 
-    /// For each list the place of its last append and of its last read, among all transactions in the order of their times.
+    /// Returns, for each list, the indexes of the last transaction that appended to it and the last transaction that
+    /// read it.
     fn last_accesses(workload: &Workload) -> BTreeMap<String, (usize, usize)> {
         let shape = Shape { nodes: vec!["n1".to_owned()], clients: 1, length: Duration::from_secs(10), rate: 80 };
         let scripts = (workload.generate)(&mut ChaCha8Rng::seed_from_u64(1), &shape);

@@ -1,8 +1,9 @@
-//! `bids`: servers take bids on items, and announce who won, each by what it sees itself. Cut off from each other, who of
-//! them is right?
+//! The `bids` workload: servers accept bids on items, and each server announces a winner based on the bids that it
+//! sees. The workload checks that partitioned servers do not announce different winners.
 //!
-//! A bid is a link of its own. Whoever announces follows the links of all bids on the item, and claims one alias for the
-//! highest that is there; if somebody was faster, the item is sold already, and that winner is announced.
+//! Each bid is a separate link. To announce a winner, a client reads the links of all bids on the item and claims the
+//! item's alias for the highest bid that exists. If another client claimed the alias first, the existing winner is
+//! announced instead.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,7 +24,7 @@ use serde_json::Value as Json;
 use crate::op::generate_scripts;
 use crate::{Invocation, Op, Planned, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `bids` workload.
 pub const BIDS: Workload = Workload {
     name: "bids",
     about: "bid on items and request the winners; checks that each item has one winner",
@@ -41,7 +42,7 @@ pub const BIDS: Workload = Workload {
 
 const BIDS_PER_ITEM: usize = 12;
 
-/// Bids, and then announcements.
+/// Each item gets its bids first, followed by six announcements.
 const OPERATIONS_PER_ITEM: usize = BIDS_PER_ITEM + 6;
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
@@ -67,7 +68,7 @@ fn item_op(item: &str, f: &str, amounts: &[i64]) -> Op {
     Op { key: Some(item.to_owned()), ..Op::new(f, amounts.iter().copied()) }
 }
 
-/// One announcement for each item.
+/// Returns one final announcement for each item.
 fn finale(scripts: &[Script]) -> Vec<Op> {
     let mut items: BTreeMap<&str, Vec<i64>> = BTreeMap::new();
     for Planned { op, .. } in scripts.iter().flatten() {
@@ -81,7 +82,7 @@ fn bid_url(item: &str, amount: i64) -> String {
     format!("https://bids.example/{item}/{amount}")
 }
 
-/// The amount that a bid's url names.
+/// Parses the amount from a bid's URL. Returns the URL itself if it contains no amount.
 fn parse_amount(url: &str) -> Value {
     let amount = url.rsplit_once('/').and_then(|(_, amount)| amount.parse().ok());
     amount.map_or_else(|| Value::from(url), Value::Int)
@@ -91,12 +92,12 @@ async fn bid(client: &mut Client, node: &Arc<str>, op: &Op) -> Result<Value, Cal
     let amount = op.number(0).ok_or_else(|| CallError::NotSent("a bid is a whole number".into()))?;
     match LinkClient::new(client).create(node, &bid_url(op.key(), amount)).await? {
         WriteResult::Done => Ok(Value::Int(amount)),
-        // Its code belongs to another url: this bid was not taken.
+        // The short code already belongs to another URL, so the bid was not recorded.
         response => Err(CallError::Refused(format!("{response:?}"))),
     }
 }
 
-/// The highest of the bids that are there, if any is.
+/// Returns the URL of the highest bid that exists on `node`, if any.
 async fn highest_bid(client: &Client, node: &Arc<str>, op: &Op) -> Result<Option<String>, CallError> {
     let mut amounts: Vec<i64> = op.args.iter().filter_map(Json::as_i64).collect();
     amounts.sort_unstable();
@@ -111,7 +112,7 @@ async fn highest_bid(client: &Client, node: &Arc<str>, op: &Op) -> Result<Option
 
 async fn announce(client: &mut Client, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
     let alias = format!("sold-{}", op.key());
-    // Until the claim is sent nothing has happened.
+    // Nothing changes until the claim is sent, so an earlier error is a definite failure.
     let definite_failure = |error: CallError| CallError::Refused(error.to_string());
     if let Some(winner) = LinkClient::new(client).follow(node, &alias).await.map_err(definite_failure)? {
         return Ok(parse_amount(&winner));

@@ -1,5 +1,5 @@
-//! `children`: named processes that do jobs for whoever asks, wherever they run; at the end every node is asked what each has done,
-//! and where it runs.
+//! The `children` workload: clients submit jobs to named processes that may run on any node. At the end, every node is
+//! queried for each process's completed jobs and location.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use crate::op::{KeyRotation, generate_scripts, keys};
 use crate::ping::u64_to_value;
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `children` workload.
 pub const CHILDREN: Workload = Workload {
     name: "children",
     about: "submit jobs to named processes; checks that each process runs on one node and no finished job is lost",
@@ -34,7 +34,7 @@ pub const CHILDREN: Workload = Workload {
     pure: |op| op.f == "read" || op.f == "where",
 };
 
-/// Children have work for longer than most faults last, so that both sides of a cut give them some.
+/// Each child receives jobs for longer than most faults last, so that it gets jobs from both sides of a partition.
 const CHILD_ROTATION: KeyRotation = KeyRotation { active_keys: 4, ops_per_key: 150 };
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {

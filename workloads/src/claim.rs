@@ -1,4 +1,5 @@
-//! `claim`: several clients want the same alias; the first gets it, and everybody must agree who that was.
+//! The `claim` workload: several clients race to claim the same alias. The first claim wins, and all clients must agree
+//! on the winner.
 
 use netsplit_checker::models;
 use netsplit_runtime::system::Offer;
@@ -9,7 +10,7 @@ use crate::op::{generate_scripts, read_all_keys};
 use crate::register::invoke;
 use crate::{Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `claim` workload.
 pub const CLAIM: Workload = Workload {
     name: "claim",
     about: "race to claim the same alias; checks that one client wins and all clients agree on the winner",
@@ -22,7 +23,7 @@ pub const CLAIM: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
-/// How many operations, claims and reads, an alias gets before the next.
+/// The number of claims and reads on each alias before the workload moves to the next alias.
 const OPERATIONS_PER_ALIAS: usize = 12;
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {

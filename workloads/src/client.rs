@@ -1,4 +1,4 @@
-//! Clients: how an operation of a script becomes a call to a node, in whatever protocol the system speaks.
+//! The client interface, which turns a scripted operation into a request to a node in the system's own protocol.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,37 +13,42 @@ use crate::Op;
 #[doc(hidden)]
 pub use crate::compat::in_client::*;
 
-/// An operation under way: what was observed, or why nothing was.
+/// An operation in progress. It resolves to the observed value or to an error.
 pub type Invocation<'a> = LocalBoxFuture<'a, Result<Value, CallError>>;
 
-/// One client of a run. Its calls end by its deadline, it never repeats what may have had an effect, and after any failure it opens a
-/// connection anew: a late answer to one operation must not be taken for the answer to the next.
+/// A client that performs operations during a run.
+///
+/// Every call must end by the client's deadline. A client must never retry a request that may have taken effect. After
+/// any failure, it must reconnect, so that a late response is not mistaken for the response to the next operation.
 pub trait Client {
-    /// Does one operation at a node. The error says what may be concluded: only what surely had no effect is not sent, or
-    /// refused.
+    /// Performs one operation on a node. The error must be `NotSent` or `Refused` only if the operation certainly had
+    /// no effect.
     fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a>;
 
-    /// Its calls may take so long from now on, if it can wait longer: a read of all that is there takes its time.
+    /// Raises the timeout for later calls, if the client supports that. Reading all of the data can take longer than
+    /// other operations.
     fn wait_longer(&mut self, _deadline: Duration) {}
 
-    /// Waits until an operation of its script can be invoked. False leaves it out, as the release of a lock that it did not get.
+    /// Waits until a scripted operation can be invoked. Returns `false` to skip the operation, for example the release
+    /// of a lock that the client did not acquire.
     fn prepare<'a>(&'a mut self, _op: &'a Op) -> LocalBoxFuture<'a, bool> {
         Box::pin(std::future::ready(true))
     }
 
-    /// The node at which its last operation ended, if that may be another one than it was to ask.
+    /// Returns the node that handled the last operation, if it can differ from the node that the script specified.
     fn ended_at(&self) -> Option<Arc<str>> {
         None
     }
 
-    /// From now on it chooses no other node by itself: the final reads are to show what each one holds, and that it is back.
+    /// Stops the client from failing over to other nodes. The final reads must show each node's own data and confirm
+    /// that the node has recovered.
     fn stop_failover(&mut self) {}
 }
 
-/// Does one operation at a node over HTTP.
+/// A function that performs one operation on a node over HTTP.
 pub type HttpInvokeFn = for<'a> fn(&'a mut http::Client, &'a Arc<str>, &'a Op) -> Invocation<'a>;
 
-/// A client that speaks HTTP.
+/// Creates a client that performs operations over HTTP by calling `invoke`.
 pub fn over_http(net: Net, deadline: Duration, invoke: HttpInvokeFn) -> Box<dyn Client> {
     Box::new(HttpWorkloadClient { client: http::Client::new(net, deadline), invoke })
 }

@@ -1,6 +1,7 @@
-//! `counter`: every redirect of a link is counted once: following it is an increment, its aggregates are the reads.
+//! The `counter` workload checks that every redirect of a link is counted once. Following a link is an increment, and
+//! fetching its click count is a read.
 //!
-//! A GET is no pure read here: one that was not answered may have been counted.
+//! A GET has a side effect in this workload: a request that got no response may still have been counted.
 
 use std::sync::Arc;
 
@@ -20,7 +21,7 @@ use crate::ping::u64_to_value;
 use crate::retarget::{initial_url, setup};
 use crate::{ConsistencyGuarantee, Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `counter` workload, which follows links and reads their click counts.
 pub const COUNTER: Workload = Workload {
     name: "counter",
     about: "follow links and read their click counts; checks that every redirect is counted once",
@@ -33,7 +34,7 @@ pub const COUNTER: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
-/// The same, mixed with what changes the rest of a link and must leave its count alone, and at times with everybody at once.
+/// A variant of [`COUNTER`] with occasional bursts of requests and with link updates, which must not change the count.
 pub const COUNTER_RETARGET: Workload = Workload {
     name: "counter-retarget",
     about: "like `counter`, with concurrent link updates and occasional bursts of requests",
@@ -64,8 +65,8 @@ fn generate_mixed(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     })
 }
 
-/// Where recency is not promised a count may lag behind, but never show more than was asked for; when all is quiet it is
-/// exact.
+/// Returns the counter checker. If the consistency model allows stale reads, a count may lag but must never exceed the
+/// number of attempted increments. After the quiet period, the count must be exact.
 fn checkers(promise: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
     let may_lag = !matches!(promise.level, Level::Linearizable | Level::Serializable);
     vec![Box::new(Counter { initial: 0, settled_from: Some(promise.settled_from), may_lag })]
@@ -77,7 +78,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
         match op.f.as_str() {
             "increment" => match client.follow(node, op.key()).await? {
                 Some(_) => Ok(Value::Nil),
-                // What does not exist is not counted.
+                // A request for a missing link is not counted.
                 None => Err(CallError::Refused("the link does not exist".into())),
             },
             "read" => u64_to_value(client.redirects(node, op.key()).await?),

@@ -1,7 +1,8 @@
-//! `crowd`: a link is re-targeted, and a crowd asks for it while that is under way, each through any of the nodes.
+//! The `crowd` workload updates a link while a group of clients (a crowd) reads it through random nodes.
 //!
-//! What a system shows or acknowledges too early is seen only in the moment until it is true: by those who look again, elsewhere.
-//! A link is soon left alone, as the last write left it, so that the final reads see many that were never finished.
+//! If a system exposes or acknowledges a write too early, the error is visible only until the write completes, and only
+//! to a client that reads from another node. Each link is used only briefly, so the final reads see many links whose
+//! last write never completed.
 
 use netsplit_runtime::clients::shortener::code;
 use netsplit_runtime::system::Offer;
@@ -13,7 +14,7 @@ use crate::op::Planned;
 use crate::retarget::{RETARGET, initial_url};
 use crate::{Op, Script, Shape, Workload};
 
-/// The workload.
+/// The `crowd` workload, which reads a link through many nodes during an update.
 pub const CROWD: Workload = Workload {
     name: "crowd",
     about: "update a link while many clients read it through all nodes",
@@ -22,19 +23,20 @@ pub const CROWD: Workload = Workload {
     ..RETARGET
 };
 
-/// So many crowds come to a link, one after the other.
+/// The number of consecutive crowds that use the same link.
 const CROWDS_PER_LINK: u64 = 5;
 
-/// How many are in a crowd, those who write among them.
+/// The number of operations in a crowd, including the writes.
 const CROWD_SIZE: u64 = 5;
 
-/// Those who write come within so many milliseconds.
+/// The writes of a crowd start within this many milliseconds.
 const WRITE_WINDOW_MS: u64 = 10;
 
-/// Those who read come within so many: a slow disk takes as long for a write.
+/// The reads of a crowd start within this many milliseconds, which is how long a write takes on a slow disk.
 const READ_WINDOW_MS: u64 = 150;
 
-/// Plans as many crowds as the rate allows; in every third two clients bring a new target each.
+/// Generates as many crowds as the rate allows. On average, one crowd in three has two writes instead of one, each with
+/// a new target.
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     let mut scripts = vec![Script::new(); shape.clients];
     let length_ms = u64::try_from(shape.length.as_millis()).unwrap_or(u64::MAX);

@@ -1,4 +1,4 @@
-//! `job`: a job that only one node at a time may do is asked to act, through any node.
+//! The `job` workload triggers a singleton job through random nodes. Only one node at a time may run the job.
 
 use std::sync::Arc;
 
@@ -14,18 +14,18 @@ use crate::op::generate_scripts;
 use crate::ping::u64_to_value;
 use crate::{Invocation, Op, Workload, over_http};
 
-/// The workload.
+/// The `job` workload, which checks that two leaders never act at the same time.
 pub const JOB: Workload = Workload {
     name: "job",
     about: "run a singleton job through any node; checks that two leaders never act at the same time",
     needs: &[Offer::Job],
     generate: |rng, shape| generate_scripts(rng, shape, |_| act_op()),
     setup: |_| Vec::new(),
-    // Somebody leads again, and every node finds it.
+    // After recovery, there must be a leader, and every node must be able to reach it.
     finale: |_| vec![act_op()],
     client: |net, deadline| over_http(net, deadline, invoke),
     checkers: |_| -> Vec<Box<dyn Checker>> { vec![Box::new(Leader)] },
-    // An act that nobody was told of took a number, and numbers may have gaps.
+    // An unacknowledged action only consumes a sequence number, and gaps in the sequence are allowed.
     pure: |_| true,
 };
 

@@ -101,16 +101,16 @@ pub use client::{Client, Invocation, over_http};
 pub use op::{Op, Planned, Script};
 pub use promise::ConsistencyGuarantee;
 
-/// The size of a run: what a workload plans its operations for.
+/// The size of the run that a workload generates operations for.
 #[derive(Clone, Debug)]
 pub struct Shape {
     /// The names of the nodes.
     pub nodes: Vec<String>,
-    /// How many clients there are.
+    /// The number of clients.
     pub clients: usize,
-    /// Length of the main phase.
+    /// The duration of the main phase.
     pub length: Duration,
-    /// Operations per second, of all clients together.
+    /// The total number of operations per second across all clients.
     pub rate: u32,
 }
 
@@ -134,27 +134,29 @@ pub struct Shape {
 /// ```
 #[derive(Clone, Copy)]
 pub struct Workload {
-    /// Its name on the command line.
+    /// The workload's name on the command line.
     pub name: &'static str,
-    /// What it does, in one line.
+    /// A one-line description of the workload.
     pub about: &'static str,
-    /// What a system must offer for it.
+    /// The features that a system must support to run this workload.
     pub needs: &'static [Offer],
-    /// Plans the operations of every client before the run starts.
+    /// Generates every client's script before the run starts.
     pub generate: fn(&mut ChaCha8Rng, &Shape) -> Vec<Script>,
-    /// The operations that must be acknowledged before the main phase and its faults begin.
+    /// Returns the operations that must be acknowledged before the main phase and its faults begin.
     pub setup: fn(&[Script]) -> Vec<Op>,
-    /// The final reads, after all faults are healed; each is asked of every node.
+    /// Returns the final reads, which are sent to every node after all faults have healed.
     pub finale: fn(&[Script]) -> Vec<Op>,
-    /// Makes a client on this network; each of its calls has this deadline.
+    /// Creates a client on the given network, with the given timeout for each call.
     pub client: fn(Net, Duration) -> Box<dyn Client>,
-    /// The checkers that judge the history, for the consistency that the system promises.
+    /// Returns the checkers for the consistency model that the system guarantees.
     pub checkers: fn(ConsistencyGuarantee) -> Vec<Box<dyn Checker>>,
-    /// Whether an operation only reads, as the checkers' models see it: one without an answer is then recorded as failed.
+    /// Returns whether the checkers' models treat an operation as read-only. A read-only operation that gets no
+    /// response is recorded as `fail`.
     pub pure: fn(&Op) -> bool,
 }
 
-/// How the history records the end of a call: `ok`, `fail` if it surely had no effect, else `info`.
+/// Maps the result of a call to its outcome in the history: `ok` on success, `fail` if it certainly had no effect, and
+/// `info` otherwise.
 pub fn outcome(result: &Result<Value, CallError>, is_read_only: bool) -> Outcome<'_> {
     match result {
         Ok(value) => Outcome::Ok(value),

@@ -1,7 +1,7 @@
-//! `lifecycle`: links come and go: clients claim an alias, follow it, re-target it, delete it, and claim it again.
+//! The `lifecycle` workload claims an alias, follows it, updates it, deletes it and claims it again.
 //!
-//! A deletion is where an alias can be given away twice, where an old target comes back, and where a copy outlives what
-//! it is a copy of.
+//! Deletion can expose several bugs: an alias is granted twice, an old target reappears, or a copy outlives the
+//! original.
 
 use netsplit_checker::models;
 use netsplit_runtime::system::Offer;
@@ -12,7 +12,7 @@ use crate::op::{KeyRotation, generate_scripts, read_all_keys};
 use crate::register::invoke;
 use crate::{Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `lifecycle` workload, which repeatedly claims and deletes aliases.
 pub const LIFECYCLE: Workload = Workload {
     name: "lifecycle",
     about: "claim, follow, update and delete aliases, then claim them again",
@@ -25,7 +25,7 @@ pub const LIFECYCLE: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
-/// Aliases get few operations each, so that the last ones are often seen at the end.
+/// Each alias gets only a few operations, so that the final reads observe the last operations of many aliases.
 const ALIAS_ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 20 };
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {

@@ -1,4 +1,5 @@
-//! Loads as varied as faults: whether a bug shows hangs on how new keys are, and on how many clients meet at one.
+//! Varies the client load by seed, in the same way as the faults. Whether a bug appears depends on how new the keys are
+//! and on how many clients contend for a key.
 //!
 //! Source: Groce et al., "Swarm Testing", ISSTA 2012.
 
@@ -12,22 +13,23 @@ use rand_chacha::ChaCha8Rng;
 pub use crate::compat::in_load::*;
 use crate::op::DEFAULT_ROTATION;
 
-/// How operations are spread over keys.
+/// Describes how operations are distributed over keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct KeyDistribution {
-    /// How many are in use at a time.
+    /// The number of keys in use at a time.
     pub in_use: usize,
-    /// After so many operations, or transactions, new ones take their places.
+    /// The number of operations or transactions after which the active keys are replaced.
     pub lifetime: usize,
-    /// The share that goes to the first of them before the rest is spread over all.
+    /// The percentage of accesses that go directly to the first active key. The remaining accesses are spread over all
+    /// active keys.
     pub hot_percent: u32,
-    /// The most steps of a transaction; 1 where there are none.
+    /// The maximum number of steps in a transaction, or 1 for workloads without transactions.
     pub steps: u32,
 }
 
 impl KeyDistribution {
-    /// The usual ones of single operations.
+    /// The default distribution for single operations.
     pub const DEFAULT_FOR_OPERATIONS: KeyDistribution = KeyDistribution {
         in_use: DEFAULT_ROTATION.active_keys,
         lifetime: DEFAULT_ROTATION.active_keys * DEFAULT_ROTATION.ops_per_key,
@@ -35,11 +37,12 @@ impl KeyDistribution {
         steps: 1,
     };
 
-    /// The usual ones of transactions: few enough for them to meet, and no list grows long.
+    /// The default distribution for transactions. It has few enough keys for transactions to conflict, and replaces
+    /// them before any list grows long.
     pub const DEFAULT_FOR_TRANSACTIONS: KeyDistribution =
         KeyDistribution { in_use: 5, lifetime: 80, hot_percent: 0, steps: 4 };
 
-    /// Others for the same kind of operations.
+    /// Returns a random distribution for the same kind of workload (single operations or transactions).
     #[must_use]
     pub fn randomized(self, rng: &mut ChaCha8Rng) -> KeyDistribution {
         let hot_percent = choose_from(rng, &[0, 0, 25, 50]);
@@ -56,25 +59,25 @@ impl KeyDistribution {
         KeyDistribution { in_use, lifetime, hot_percent, steps: choose_from(rng, &[2, 4, 6, 8]) }
     }
 
-    /// So many, which are never replaced.
+    /// Returns a uniform distribution over `in_use` keys that are never replaced.
     #[must_use]
     pub fn with_fixed_keys(self, in_use: usize) -> KeyDistribution {
         KeyDistribution { in_use, lifetime: usize::MAX, hot_percent: 0, ..self }
     }
 
-    /// The number of the next key, after so many operations were dealt.
+    /// Chooses the index of the next key, given the number of operations generated so far.
     pub(crate) fn next_key(&self, rng: &mut ChaCha8Rng, op_count: usize) -> usize {
         let is_hot = self.hot_percent > 0 && rng.random_ratio(self.hot_percent, 100);
         self.retired_key_count(op_count) + if is_hot { 0 } else { rng.random_range(0..self.in_use) }
     }
 
-    /// How many are not in use any more by then.
+    /// Returns the number of keys that have been retired after `op_count` operations.
     pub(crate) fn retired_key_count(&self, op_count: usize) -> usize {
         op_count / self.lifetime * self.in_use
     }
 }
 
-/// `3 new keys every 120 operations, 66 % on one key`
+/// Formats the distribution, for example as `3 new keys every 120 operations, 66 % on one key`.
 impl fmt::Display for KeyDistribution {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let KeyDistribution { in_use, lifetime, hot_percent, steps } = *self;
@@ -96,7 +99,8 @@ impl fmt::Display for KeyDistribution {
     }
 }
 
-/// How many clients there are, and how many operations a second they ask for together: from a seventh of the usual rate to twice that.
+/// Chooses a random client count and a total rate in operations per second. The rate is between one seventh of the
+/// default rate and twice the default rate.
 pub fn clients_and_rate(rng: &mut ChaCha8Rng, default_rate: u32) -> (usize, u32) {
     let (clients, sevenths) = choose_from(rng, &[(2, 1), (3, 2), (5, 2), (5, 4), (10, 4), (10, 7), (20, 7), (20, 14)]);
     (clients, default_rate.saturating_mul(sevenths).div_ceil(7))

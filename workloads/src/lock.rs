@@ -1,8 +1,12 @@
-//! `lock`: clients take a lock, write what it guards with the token that they were given, and give it back.
+//! The `lock` workload acquires a lock, writes to the guarded link with the lock's fencing token, and releases the
+//! lock.
 //!
-//! Some write again after they gave it back, as a holder does that was paused and does not know that its time is over: what
-//! is guarded must refuse an older token once it has seen a newer one. Source: Kleppmann 2016, "How to do distributed
-//! locking". The locks have no leases, so one that a dead process holds stays held; each is in use for a while only.
+//! Some clients write again after the release, like a paused holder that does not know its lock has expired. The
+//! guarded link must reject an older token once it has seen a newer token. Source: Kleppmann 2016, "How to do
+//! distributed locking".
+//!
+//! The locks have no leases, so a lock held by a dead process stays held. Each lock is therefore used only for a
+//! limited time.
 
 use std::sync::Arc;
 
@@ -22,7 +26,7 @@ use crate::op::{generate_scripts, generate_scripts_with_bursts, keys, read_all_k
 use crate::ping::u64_to_value;
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `lock` workload, which checks mutual exclusion and fencing.
 pub const LOCK: Workload = Workload {
     name: "lock",
     about: "acquire a lock, write with its fencing token and release it; checks mutual exclusion and that stale \
@@ -36,7 +40,8 @@ pub const LOCK: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
-/// The same, mixed with what others do to the guarded link: it must refuse an older token all the same.
+/// A variant of [`LOCK`] that also deletes, recreates and updates the guarded link. The link must still reject older
+/// tokens.
 pub const LOCK_DELETE: Workload = Workload {
     name: "lock-delete",
     about: "like `lock`, but the guarded links are also deleted, recreated and updated without a token",
@@ -45,17 +50,17 @@ pub const LOCK_DELETE: Workload = Workload {
     ..LOCK
 };
 
-/// What a client does with a lock, in turn.
+/// The sequence of operations that a client performs with one lock.
 const LOCK_SEQUENCE: &[&str] = &["acquire", "write", "write", "release", "write"];
 const MIXED_LOCK_SEQUENCES: [&[&str]; 4] = [
     LOCK_SEQUENCE,
-    // Another may take the lock and give it back while one is still asking for it.
+    // A short sequence lets one client acquire and release the lock while another client's request is still pending.
     &["acquire", "release"],
     &["acquire", "write", "delete", "create", "release", "write"],
     &["acquire", "write", "retarget", "write", "release", "write"],
 ];
 
-/// How many locks are in use at a time, and for how long.
+/// The number of locks in use at a time, followed by how long each set of locks stays in use.
 const ACTIVE_LOCKS: u64 = 3;
 const LOCK_LIFETIME_MS: u64 = 4000;
 
@@ -69,7 +74,7 @@ fn generate_mixed(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     assign_lock_sequences(rng, scripts, |rng| MIXED_LOCK_SEQUENCES[rng.random_range(0..MIXED_LOCK_SEQUENCES.len())])
 }
 
-/// Gives each client turns, one after the other, each with a lock.
+/// Fills each client's script with consecutive operation sequences, each of which uses one lock.
 fn assign_lock_sequences(
     rng: &mut ChaCha8Rng,
     mut scripts: Vec<Script>,
@@ -100,7 +105,7 @@ fn assign_lock_sequences(
     scripts
 }
 
-/// The url that the link which a lock guards is created with.
+/// Returns the initial URL of the link that a lock guards.
 fn initial_url(lock: &str) -> String {
     format!("https://example.com/{lock}")
 }
@@ -109,12 +114,12 @@ fn guarded_link_code(lock: &str) -> String {
     code(&initial_url(lock))
 }
 
-/// Creates every link that is guarded.
+/// Returns the operations that create the guarded links.
 fn setup(scripts: &[Script]) -> Vec<Op> {
     keys(scripts).iter().map(|lock| Op::on(lock, "create", &[&initial_url(lock)])).collect()
 }
 
-/// A process that does not know what became of its call ends, and its tokens with it.
+/// Performs an operation. If its outcome is unknown, the logical process ends, so its tokens are discarded.
 fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
     async move {
         let result = send_request(client, node, op).await;
@@ -158,7 +163,8 @@ async fn send_request(client: &mut Client, node: &Arc<str>, op: &Op) -> Result<V
     }
 }
 
-/// Of what is done to the guarded link without the lock, only that it was done is of interest.
+/// Converts the response to an unfenced operation on the guarded link. Only success or refusal matters for these
+/// operations.
 fn require_success(response: &WriteResult, op: &Op) -> Result<Value, CallError> {
     match response {
         WriteResult::Done => Ok(op.value()),

@@ -1,4 +1,5 @@
-//! `mail`: nodes send messages to one another, and mailboxes are read: in order for each pair.
+//! The `mail` workload sends messages between nodes and reads the mailboxes. Messages must arrive in order for each
+//! sender and receiver.
 
 use std::sync::Arc;
 
@@ -16,21 +17,21 @@ use rand_chacha::ChaCha8Rng;
 use crate::op::generate_scripts;
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `mail` workload, which checks the order of messages between nodes.
 pub const MAIL: Workload = Workload {
     name: "mail",
     about: "send messages between nodes and read the mailboxes; checks the order for each sender and receiver",
     needs: &[Offer::Mail],
     generate,
     setup: |_| Vec::new(),
-    // Every node is asked for its own.
+    // Each node returns its own mailbox.
     finale: |_| vec![Op { f: "read".into(), key: None, args: Vec::new() }],
     client: |net, deadline| over_http(net, deadline, invoke),
     checkers: |_| -> Vec<Box<dyn Checker>> { vec![Box::new(Mailbox)] },
     pure: |op| op.f == "read",
 };
 
-/// The key of an operation is whose mailbox it is about.
+/// Generates sends and reads. The key of a send is the receiving node.
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     let mut send_count = 0;
     generate_scripts(rng, shape, |rng| {

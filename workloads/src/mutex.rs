@@ -1,7 +1,8 @@
-//! `mutex`: clients take a lock, hold it for a while, and give it back; for systems that speak a protocol of their own.
+//! The `mutex` workload acquires a lock, holds it for a while and releases it. It works with any client protocol.
 //!
-//! Such locks have leases, so they come free without any `release`, which the model of a mutex forbids. Judged is only what a holder
-//! relies on: nobody else gets the lock between the answer to its `acquire` and the invocation of its `release`, however that ends.
+//! These locks have leases and can expire without a `release`, which the standard mutex model forbids. The workload
+//! therefore checks only the property that a holder relies on: no other client gets the lock between the completion of
+//! the holder's `acquire` and the invocation of its `release`, whatever the outcome of the release.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,10 +15,12 @@ use rand_chacha::ChaCha8Rng;
 use crate::op::{DEFAULT_ROTATION, generate_scripts};
 use crate::{Client, Op, Planned, Script, Shape, Workload};
 
-/// What it asks of a system: `acquire` and `release` of a key. Both have the same number, which no other holder has.
+/// The operations that this workload requires: `acquire` and `release` on a key. Both carry the same number, which is
+/// unique to the holder.
 pub const MUTEXES: Offer = Offer::Other("mutexes");
 
-/// The workload over clients that `client` makes. They decide how long a lock is held: see [`Client::prepare`].
+/// Returns the `mutex` workload for the given client constructor. The clients decide how long a lock is held (see
+/// [`Client::prepare`]).
 pub const fn mutex(client: fn(Net, Duration) -> Box<dyn Client>) -> Workload {
     Workload {
         name: "mutex",
@@ -49,11 +52,12 @@ fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
 
 struct MutualExclusion;
 
-/// An acquisition, by the indices of its events.
+/// A successful acquisition of a lock, described by the history indices of its events.
 struct Acquisition {
     acquire_index: u64,
     grant_index: u64,
-    /// `None` if its holder never came to it: nobody knows how long that one relied on the lock.
+    /// The index of the release, or `None` if the holder never invoked it. In that case, it is unknown how long the
+    /// holder relied on the lock.
     release_index: Option<u64>,
 }
 
@@ -78,7 +82,7 @@ impl Checker for MutualExclusion {
     }
 }
 
-/// The acquisitions of each lock, in the order in which they were granted.
+/// Returns the acquisitions of each lock, in the order in which they were granted.
 fn acquisitions_by_lock<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value, Vec<Acquisition>> {
     let operations_named = |f| operations.iter().filter(move |operation| operation.f() == f);
     let releases: BTreeMap<_, _> =
@@ -98,6 +102,7 @@ fn acquisitions_by_lock<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value,
     locks
 }
 
+/// Returns evidence of a violation if `second` was granted before the holder of `first` invoked its release.
 fn find_overlap(key: &Value, first: &Acquisition, second: &Acquisition) -> Option<Evidence> {
     let release = first.release_index.filter(|release| second.grant_index < *release)?;
     let (first, second) = (first.acquire_index, second.acquire_index);

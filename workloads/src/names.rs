@@ -1,4 +1,5 @@
-//! `names`: processes register under global names, and are called by them; the answer is the process that was reached.
+//! The `names` workload registers processes under global names and calls them by name. The response identifies the
+//! process that was reached.
 
 use std::sync::Arc;
 
@@ -18,7 +19,7 @@ use crate::op::{generate_scripts, read_all_keys};
 use crate::presence::FATAL_EVENTS;
 use crate::{ConsistencyGuarantee, Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `names` workload, which checks that each global name has one holder.
 pub const NAMES: Workload = Workload {
     name: "names",
     about: "register processes under global names and call them; checks that each name has one holder",
@@ -31,10 +32,10 @@ pub const NAMES: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
-/// How many names are in use at a time.
+/// The number of names in use at a time.
 const ACTIVE_NAMES: usize = 5;
 
-/// How many operations a name gets before another takes its place: as long as several faults last.
+/// The number of operations on a name before it is replaced. This is enough to span several faults.
 const OPERATIONS_PER_NAME: usize = 100;
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
@@ -51,13 +52,14 @@ fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     })
 }
 
-/// Where two holders are promised never to be, none are; else all agree on one when all is quiet. No name is taken from who lives.
+/// Returns the checkers. In a linearizable system, a name must never have two holders. Otherwise, all nodes must agree
+/// on one holder after the quiet period. In both cases, a live process must not lose its name.
 fn checkers(promise: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
     let retention_checker = |settled_from| Box::new(KeptNames { deadly: FATAL_EVENTS, settled_from });
     let ConsistencyGuarantee { level, settled_from } = promise;
     match level {
         Level::Linearizable => vec![Box::new(SingleHolder { deadly: FATAL_EVENTS }), retention_checker(None)],
-        // A process ends with its node, and its name is free again.
+        // A process dies with its node, which frees its name.
         _ => {
             vec![
                 Box::new(Eventual { settled_from, ephemeral: true, ..Eventual::default() }),

@@ -1,7 +1,7 @@
-//! Registers, sets, counters and lists of numbers, for systems that speak a protocol of their own: whoever has a client for one
-//! of them has a workload.
+//! Workloads for registers, sets, counters and lists of numbers that work with any protocol. A system only needs to
+//! provide a client.
 //!
-//! Every written number is new, so that a read names the write that it saw.
+//! Every written number is unique, so each read identifies the write that it observed.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,20 +23,21 @@ use crate::set::SET;
 use crate::transaction::{TXN, step};
 use crate::{Client, Op, Script, Shape, Workload};
 
-/// What [`set`] asks of a system: `add`, of a number, and `read`, which answers a list of what is there; its arguments are all
-/// numbers that were ever to be added.
+/// The operations that [`set`] requires. `add` inserts a number, and `read` returns a list of the set's elements. The
+/// arguments of `read` are all the numbers that the plan adds.
 pub const SETS: Offer = Offer::Other("a set");
 
-/// What [`counter`] asks of a system: `increment`, by one, and `read`, which answers the count.
+/// The operations that [`counter`] requires. `increment` adds one, and `read` returns the count.
 pub const COUNTERS: Offer = Offer::Other("counters");
 
-/// What [`lists`] asks of a system: `txn` of one step, `["append", KEY, NUMBER]` or `["r", KEY, null]`. It answers the list of
-/// that step, with what was read in the place of the null.
+/// The operation that [`lists`] requires: a `txn` with one step, either `["append", KEY, NUMBER]` or
+/// `["r", KEY, null]`. The response is a list containing that step, with the null replaced by the value that was read.
 pub const LISTS: Offer = Offer::Other("lists");
 
 type ClientFactory = fn(Net, Duration) -> Box<dyn Client>;
 
-/// [`read_write`] with compare-and-set: `cas` has the number that it expects, and the one to write.
+/// Returns the [`read_write`] workload extended with compare-and-set. The arguments of `cas` are the expected number
+/// and the new number.
 pub const fn registers_with_cas(client: ClientFactory) -> Workload {
     Workload {
         name: "read-write-cas",
@@ -46,7 +47,7 @@ pub const fn registers_with_cas(client: ClientFactory) -> Workload {
     }
 }
 
-/// Numbers are added to one set, and at the end looked for at every node.
+/// Returns a workload that adds numbers to one set and reads the set from every node at the end.
 pub const fn set(client: ClientFactory) -> Workload {
     Workload {
         name: "add",
@@ -65,7 +66,7 @@ pub const fn set(client: ClientFactory) -> Workload {
     }
 }
 
-/// Counters are incremented and read.
+/// Returns a workload that increments and reads counters.
 pub const fn counter(client: ClientFactory) -> Workload {
     Workload {
         name: "increment",
@@ -79,7 +80,8 @@ pub const fn counter(client: ClientFactory) -> Workload {
     }
 }
 
-/// Numbers are appended to lists, and the lists are read: each read tells the order of all appends before it.
+/// Returns a workload that appends numbers to lists and reads the lists. Each read reveals the order of all earlier
+/// appends.
 pub const fn lists(client: ClientFactory) -> Workload {
     Workload {
         name: "append-one",
@@ -92,14 +94,14 @@ pub const fn lists(client: ClientFactory) -> Workload {
     }
 }
 
-/// The operations of [`counter`] on these keys.
+/// Generates the operations of [`counter`] with the given key distribution.
 pub fn generate_increments(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistribution) -> Vec<Script> {
     generate_keyed_ops(rng, shape, keys, |rng, key, _| {
         Op::on(key, if rng.random_range(0..100) < 60 { "increment" } else { "read" }, &[])
     })
 }
 
-/// The operations of [`lists`] on these keys.
+/// Generates the operations of [`lists`] with the given key distribution.
 pub fn generate_appends(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistribution) -> Vec<Script> {
     generate_keyed_ops(rng, shape, keys, |rng, key, new_value| {
         let step = if rng.random() { step("append", key, new_value) } else { step("r", key, Json::Null) };
@@ -107,7 +109,7 @@ pub fn generate_appends(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistributi
     })
 }
 
-/// Operations on keys that take turns; `make_op` makes one from a key and a number that is new.
+/// Generates operations on rotating keys. `make_op` builds each operation from a key and a unique number.
 fn generate_keyed_ops(
     rng: &mut ChaCha8Rng,
     shape: &Shape,
@@ -122,8 +124,8 @@ fn generate_keyed_ops(
     })
 }
 
-/// The operations of [`registers_with_cas`] on these keys. Each compare-and-set expects what the write before it leaves behind, in
-/// the order of their times.
+/// Generates the operations of [`registers_with_cas`] with the given key distribution. Each compare-and-set expects the
+/// value of the previous write in planned order.
 pub fn generate_cas_ops(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistribution) -> Vec<Script> {
     let mut last_written: BTreeMap<String, usize> = BTreeMap::new();
     generate_keyed_ops(rng, shape, keys, |rng, key, new_value| {
@@ -143,7 +145,7 @@ fn arguments(scripts: &[Script]) -> impl Iterator<Item = &Json> {
     scripts.iter().flatten().flat_map(|planned| &planned.op.args)
 }
 
-/// One transaction of one read for each list.
+/// Returns a single-read transaction for each list.
 fn read_all_lists(scripts: &[Script]) -> Vec<Op> {
     let mut lists: Vec<&str> = arguments(scripts).filter_map(|step| step[1].as_str()).collect();
     lists.sort_unstable();

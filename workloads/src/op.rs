@@ -1,4 +1,4 @@
-//! Operations before they are invoked, as a plan holds them.
+//! Planned operations and client scripts, and the functions that generate them.
 
 use std::time::Duration;
 
@@ -15,37 +15,38 @@ use crate::Shape;
 pub use crate::compat::in_op::*;
 use crate::transaction::TXN;
 
-/// An operation: its name, its object, its arguments.
+/// An operation, consisting of a name, an optional key and arguments.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Op {
-    /// `read`, `write`, `cas`, ….
+    /// The name of the operation, such as `read`, `write` or `cas`.
     pub f: String,
-    /// The independent object that it is about, if it is about one.
+    /// The key of the independent object that the operation accesses, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
-    /// None, one, or several arguments, each any JSON.
+    /// The arguments, which can be any JSON values.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub args: Vec<Json>,
 }
 
 impl Op {
-    /// An operation on `key`, with texts as arguments.
+    /// Creates an operation on `key` with string arguments.
     pub fn on(key: &str, f: &str, args: &[&str]) -> Op {
         Op { key: Some(key.into()), ..Op::new(f, args.iter().copied()) }
     }
 
-    /// An operation on no key of its own: the system is one object, or the arguments say.
+    /// Creates an operation without a key. Either the system is a single object, or the arguments identify the object.
     pub fn new<A: Into<Json>>(f: &str, args: impl IntoIterator<Item = A>) -> Op {
         Op { f: f.into(), key: None, args: args.into_iter().map(Into::into).collect() }
     }
 
-    /// The object, as a history shows it.
+    /// Returns the key as a history value.
     pub fn key_value(&self) -> Value {
         self.key.as_deref().map_or(Value::Nil, Value::from)
     }
 
-    /// The arguments, as a history shows them: nothing, one value, or a list of them, as a transaction's always is.
+    /// Returns the arguments as a history value: nil, a single value or a list. The steps of a transaction form a list
+    /// even if there is only one step.
     pub fn value(&self) -> Value {
         match self.args.as_slice() {
             [] => Value::Nil,
@@ -54,28 +55,28 @@ impl Op {
         }
     }
 
-    /// The object; empty if there is none.
+    /// Returns the key, or an empty string if there is none.
     pub fn key(&self) -> &str {
         self.key.as_deref().unwrap_or_default()
     }
 
-    /// The text that is the argument at a position; empty if there is none.
+    /// Returns the string argument at index `index`, or an empty string if there is none.
     pub fn arg(&self, index: usize) -> &str {
         self.args.get(index).and_then(Json::as_str).unwrap_or_default()
     }
 
-    /// The whole number that is the argument at a position, if there is one.
+    /// Returns the integer argument at index `index`, if there is one.
     pub fn number(&self, index: usize) -> Option<i64> {
         self.args.get(index)?.as_i64()
     }
 
-    /// The arguments that are texts.
+    /// Returns the arguments that are strings.
     pub fn string_args(&self) -> Vec<&str> {
         self.args.iter().filter_map(Json::as_str).collect()
     }
 }
 
-/// An argument, as a history shows it.
+/// Converts a JSON argument to a history value.
 pub(crate) fn json_to_value(arg: &Json) -> Value {
     match arg {
         Json::Null => Value::Nil,
@@ -89,51 +90,54 @@ pub(crate) fn json_to_value(arg: &Json) -> Value {
     }
 }
 
-/// An operation with its time and the node that it is asked of.
+/// An operation with its planned time and target node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Planned {
-    /// The earliest time of its invocation, in milliseconds of simulated time.
+    /// The earliest time at which the operation is invoked, in milliseconds of simulated time.
     pub at_ms: u64,
-    /// The node.
+    /// The name of the node that receives the request.
     pub node: String,
-    /// What is asked.
+    /// The operation to perform.
     pub op: Op,
 }
 
-/// What one client does, in order.
+/// The operations of one client, in order.
 pub type Script = Vec<Planned>;
 
-/// Links, or other objects, of which only a few are in use at a time, so that clients meet at them; others take their
-/// places after a while, so that the history of none grows long.
+/// A rotating set of keys. Only a few keys are in use at a time, so that clients contend for them. The keys are
+/// replaced periodically to keep each key's history short.
 pub(crate) struct KeyRotation {
-    /// How many are in use at a time.
+    /// The number of keys in use at a time.
     pub(crate) active_keys: usize,
-    /// How many operations each gets.
+    /// The average number of operations on each key.
     pub(crate) ops_per_key: usize,
 }
 
-/// The usual one.
+/// The default key rotation.
 pub(crate) const DEFAULT_ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 40 };
 
 impl KeyRotation {
-    /// The number of the object that the next operation is about, after so many were dealt.
+    /// Chooses the index of the next key, given the number of operations generated so far.
     pub(crate) fn next_key(&self, rng: &mut ChaCha8Rng, op_count: usize) -> usize {
         op_count / (self.active_keys * self.ops_per_key) * self.active_keys + rng.random_range(0..self.active_keys)
     }
 }
 
-/// So many operations come in a bunch.
+/// The number of operations in a normal batch.
 const BATCH_SIZE: u64 = 4;
 
-/// One bunch of so many is a surge: everybody asks at once, for as many operations as would come in [`BURST_SIZE`]
-/// gaps. What is full or late only under load shows there, and the healthy time after it is as long.
+/// On average, one batch in this many is a burst, in which [`BURST_SIZE`] operations start at almost the same time.
+/// Bursts expose overflows and delays that occur only under load. An idle period follows each burst, so the average
+/// rate is unchanged.
 const BURST_ONE_IN: u32 = 40;
 const BURST_SIZE: u64 = 40;
 
-/// Deals operations to the clients at the shape's rate: random client, random node. Every other bunch of operations, by
-/// a coin, is spread evenly with jitter, and the rest come nearly at once: what a system does wrong when it is asked
-/// for two things at the same time shows only there. `make_op` gives the operations in the order of their times.
+/// Generates scripts at the rate in `shape`, assigning each operation to a random client and a random node.
+///
+/// Operations are generated in batches. With equal probability, a batch is either spread evenly with jitter or starts
+/// almost simultaneously, which exposes concurrency bugs. `make_op` is called once per operation, in order of planned
+/// time.
 pub fn generate_scripts(
     rng: &mut ChaCha8Rng,
     shape: &Shape,
@@ -142,7 +146,7 @@ pub fn generate_scripts(
     generate_batches(rng, shape, |_| BATCH_SIZE, make_op)
 }
 
-/// The same, with a surge now and then.
+/// Like [`generate_scripts`], but with occasional bursts of operations.
 pub(crate) fn generate_scripts_with_bursts(
     rng: &mut ChaCha8Rng,
     shape: &Shape,
@@ -175,7 +179,7 @@ fn generate_batches(
     scripts
 }
 
-/// The times of so many operations that begin at `start_us`.
+/// Returns the sorted start times, in microseconds, of a batch of operations that begins at `start_us`.
 fn batch_start_times(rng: &mut ChaCha8Rng, op_count: u64, start_us: u64, interval_us: u64) -> Vec<u64> {
     let spread_us = if op_count <= BATCH_SIZE && rng.random() { interval_us } else { 0 };
     let mut times: Vec<u64> = (0..op_count)
@@ -187,12 +191,13 @@ fn batch_start_times(rng: &mut ChaCha8Rng, op_count: u64, start_us: u64, interva
     times
 }
 
-/// A read of every key that the scripts name: the final reads where every object is read alike.
+/// Returns a `read` of every key in the scripts. Workloads that read all objects in the same way use these as their
+/// final reads.
 pub fn read_all_keys(scripts: &[Script]) -> Vec<Op> {
     keys(scripts).iter().map(|key| Op::on(key, "read", &[])).collect()
 }
 
-/// The distinct keys of all scripts, in order.
+/// Returns the distinct keys of all scripts, sorted.
 pub fn keys(scripts: &[Script]) -> Vec<String> {
     let mut keys: Vec<String> = scripts.iter().flatten().filter_map(|planned| planned.op.key.clone()).collect();
     keys.sort();
@@ -200,11 +205,12 @@ pub fn keys(scripts: &[Script]) -> Vec<String> {
     keys
 }
 
-/// So many numbered urls are tried for the keys of a plan, which may come from a stranger: more than the largest plan uses.
+/// The maximum number of URLs that are searched for a plan's keys. The limit is needed because plans can be untrusted.
+/// It exceeds the number of URLs in the largest plan.
 const MAX_URLS: usize = 300_000;
 
-/// Creates every link that the scripts name, whose key is the code of one of the numbered urls. How many operations there are
-/// says nothing of the numbers: a plan that was shrunk has few, and keeps its keys.
+/// Returns a `create` operation for every key in the scripts that is the code of a numbered URL. The search cannot be
+/// bounded by the operation count, because a shrunk plan has few operations but keeps its original keys.
 pub(crate) fn create_link_ops(scripts: &[Script], url: fn(usize) -> String) -> Vec<Op> {
     let script_keys = keys(scripts);
     let urls = (0..MAX_URLS).map(url).map(|url| (code(&url), url));

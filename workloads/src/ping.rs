@@ -1,4 +1,4 @@
-//! `ping`: producers ping, and consumers are asked what they have counted of each.
+//! The `ping` workload makes producers send pings, and reads each producer's count from the consumers.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use rand_chacha::ChaCha8Rng;
 use crate::op::generate_scripts;
 use crate::{ConsistencyGuarantee, Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `ping` workload, which checks the ping counts that consumers report.
 pub const PING: Workload = Workload {
     name: "ping",
     about: "send pings to every node and read each producer's count from every consumer",
@@ -30,10 +30,10 @@ pub const PING: Workload = Workload {
     pure: |op| op.f != "add",
 };
 
-/// Faults that a consumer that keeps nothing on disk may forget its counts at.
+/// The faults after which a consumer without persistent storage may lose its counts.
 const STATE_LOSING_FAULTS: &[&str] = &["crash", "power-loss"];
 
-/// The key of an operation is the producer that it is about.
+/// Generates pings and reads. The key of each operation is the name of a producer.
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     let mut scripts = generate_scripts(rng, shape, |rng| {
         let producer = shape.nodes.choose(rng).expect("a cluster has a node");
@@ -45,7 +45,7 @@ fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     scripts
 }
 
-/// Every node's count is asked of every node.
+/// Returns a read of each producer's count. Every read is sent to every node.
 fn final_reads(scripts: &[Script]) -> Vec<Op> {
     let mut nodes: Vec<&str> = scripts.iter().flatten().map(|planned| planned.node.as_str()).collect();
     nodes.sort_unstable();
@@ -53,8 +53,8 @@ fn final_reads(scripts: &[Script]) -> Vec<Op> {
     nodes.into_iter().map(|node| Op::on(node, "read", &[])).collect()
 }
 
-/// A consumer may lag, but never shows a ping that nobody sent and never goes back while its node lives; when all is
-/// quiet, every consumer shows every producer's count.
+/// Returns the checkers. A consumer's count may lag, but it must never include an unsent ping or decrease while the
+/// node is up. After the quiet period, every consumer must report each producer's exact count.
 fn checkers(promise: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
     let counter_checker = Counter { initial: 0, settled_from: Some(promise.settled_from), may_lag: true };
     vec![Box::new(counter_checker), Box::new(Monotonic { forgetful: STATE_LOSING_FAULTS })]
@@ -64,7 +64,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
     async move {
         let mut client = PingClient::new(client);
         match op.f.as_str() {
-            // The checker counts pings, not what the producer says that it has counted.
+            // The checker counts the pings itself and ignores the count that the producer returns.
             "add" => client.ping(node).await.map(|_| Value::Nil),
             "read" => u64_to_value(client.count(node, op.key()).await?),
             "total" => u64_to_value(client.total(node).await?),
@@ -82,7 +82,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
     .boxed_local()
 }
 
-/// A number as a history shows it; one that is too large for that is no observation.
+/// Converts a number to a history value. A number that does not fit in an `i64` is treated as a lost response.
 pub(crate) fn u64_to_value(number: u64) -> Result<Value, CallError> {
     i64::try_from(number).map(Value::from).map_err(|error| CallError::Lost(error.to_string()))
 }

@@ -1,4 +1,5 @@
-//! `presence`: members join groups and leave them, each at the node where it lives; everybody is asked who is there.
+//! The `presence` workload makes members join and leave groups through their home nodes, and reads the member lists
+//! from all nodes.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +17,7 @@ use rand_chacha::ChaCha8Rng;
 use crate::op::{generate_scripts, read_all_keys};
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `presence` workload, which checks group membership.
 pub const PRESENCE: Workload = Workload {
     name: "presence",
     about: "join, leave and list groups; checks that dead members are removed and live members remain",
@@ -31,13 +32,13 @@ pub const PRESENCE: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
-/// Faults, and ends, that members die with their node by.
+/// The faults and exit events that kill a node's members along with the node.
 pub(crate) const FATAL_EVENTS: &[&str] = &["crash", "power-loss", "amnesia", "exit", "dead"];
 
-/// How many groups there are.
+/// The number of groups.
 const GROUP_COUNT: usize = 5;
 
-/// A leave is of one of so many members, the latest.
+/// A `leave` picks one of this many most recently joined members.
 const RECENT_MEMBER_WINDOW: usize = 20;
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
@@ -65,7 +66,7 @@ fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     scripts
 }
 
-/// Has every member leave where it joined.
+/// Sends each member's `leave` to the node where the member joined.
 fn route_leaves_to_home_nodes(scripts: &mut [Script]) {
     let joins = scripts.iter().flatten().filter(|planned| planned.op.f == "join");
     let home_nodes: BTreeMap<String, String> =

@@ -1,4 +1,5 @@
-//! What a history is held to: the level that its system promises under the faults of its run.
+//! The consistency model that a history is checked against, which is the level that the system guarantees under the
+//! run's faults.
 
 #[doc(hidden)]
 pub use crate::compat::in_promise::*;
@@ -10,18 +11,18 @@ use netsplit_checker::timeline::Timeline;
 use netsplit_checker::txn::Model;
 use netsplit_runtime::system::Level;
 
-/// What a history is held to.
+/// The consistency guarantee that a history is checked against.
 #[derive(Clone, Copy, Debug)]
 pub struct ConsistencyGuarantee {
-    /// The level of consistency.
+    /// The consistency level.
     pub level: Level,
-    /// The index from which on operations began after the quiet period.
+    /// The history index at which the quiet period ends. Operations from this index onward began after that period.
     pub settled_from: u64,
 }
 
 impl ConsistencyGuarantee {
-    /// The checkers of registers: `linearizable` knows the operations at its level, the weaker ones read, write and
-    /// compare-and-set.
+    /// Returns the register checkers for this level. `linearizable` is used for the linearizable and serializable
+    /// levels, and defines its own operations. The checkers for weaker levels support read, write and compare-and-set.
     pub fn register_checkers(self, linearizable: impl Checker + 'static) -> Vec<Box<dyn Checker>> {
         let checker: Box<dyn Checker> = match self.level {
             Level::Linearizable | Level::Serializable => Box::new(linearizable),
@@ -35,7 +36,7 @@ impl ConsistencyGuarantee {
         vec![checker]
     }
 
-    /// The model of transactions that corresponds to the level.
+    /// Returns the transactional consistency model for this level.
     pub fn transaction_model(self) -> Model {
         match self.level {
             Level::Linearizable => Model::StrictSerializable,

@@ -1,6 +1,7 @@
-//! `queue`: numbers are enqueued and dequeued, and at the end the queues are drained; for systems that speak a protocol of their own.
+//! The `queue` workload enqueues and dequeues numbers, and drains the queues at the end. It works with any client
+//! protocol.
 //!
-//! The order is not judged: a broker that delivers a message again changes it.
+//! The delivery order is not checked, because a broker changes the order when it redelivers a message.
 
 use std::time::Duration;
 
@@ -15,11 +16,11 @@ use rand_chacha::ChaCha8Rng;
 use crate::op::{generate_scripts, keys};
 use crate::{Client, Op, Script, Shape, Workload};
 
-/// What it asks of a system, each of a key: `enqueue` of a number; `dequeue`, which answers one or nothing; `drain`, which takes all that
-/// are left and answers their list.
+/// The operations that this workload requires, each on a key. `enqueue` adds a number. `dequeue` returns a number or
+/// nil. `drain` removes all remaining numbers and returns them as a list.
 pub const QUEUES: Offer = Offer::Other("queues");
 
-/// Queues that may deliver a number again.
+/// Returns the workload for queues that may deliver a number more than once.
 pub const fn at_least_once(client: fn(Net, Duration) -> Box<dyn Client>) -> Workload {
     Workload {
         name: "queue",
@@ -34,7 +35,7 @@ pub const fn at_least_once(client: fn(Net, Duration) -> Box<dyn Client>) -> Work
     }
 }
 
-/// Queues that may not.
+/// Returns the workload for queues that must deliver each number exactly once.
 pub const fn exactly_once(client: fn(Net, Duration) -> Box<dyn Client>) -> Workload {
     Workload {
         name: "exactly-once-queue",
@@ -44,7 +45,8 @@ pub const fn exactly_once(client: fn(Net, Duration) -> Box<dyn Client>) -> Workl
     }
 }
 
-/// Each dequeue without an answer excuses one loss, and faults make many. So `q1` is only drained.
+/// Generates enqueues and dequeues. Each dequeue with an unknown outcome can explain one lost value, and faults cause
+/// many such dequeues. Queue `q1` is therefore only drained, never dequeued.
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     let mut enqueue_count = 0;
     generate_scripts(rng, shape, |rng| {
@@ -58,7 +60,8 @@ fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     })
 }
 
-/// [`TotalQueue`], which takes for granted that all was drained: after shrinking, or where nodes did not come back, it was not.
+/// Wraps [`TotalQueue`], which assumes that every queue was drained. That assumption can be false after shrinking or
+/// when nodes fail to recover.
 struct DeliveryChecker {
     allows_duplicates: bool,
 }
@@ -89,10 +92,11 @@ impl Checker for DeliveryChecker {
             enqueue.is_some_and(|enqueue| drains.iter().any(|drain| drain_covers_enqueue(drain, enqueue)))
         };
         violations.retain(|evidence| !(self.allows_duplicates && evidence.anomaly == "duplicated"));
+        // A value is certainly lost only if a successful drain should have returned it.
         let (confirmed, unconfirmed): (Vec<_>, Vec<_>) =
             violations.into_iter().partition(|evidence| evidence.anomaly != "lost" || is_drained(evidence));
         if !confirmed.is_empty() {
-            // Both lists are in the same order.
+            // The findings and the evidence are in the same order, so one pass matches them.
             let mut remaining_evidence = confirmed.iter().peekable();
             findings.extend(
                 queue_findings
@@ -112,6 +116,7 @@ impl Checker for DeliveryChecker {
     }
 }
 
+/// Returns whether `drain` succeeded on the same queue and started after `enqueue` completed.
 fn drain_covers_enqueue(drain: &Operation<'_>, enqueue: &Operation<'_>) -> bool {
     matches!(drain.outcome(), Outcome::Ok(_))
         && drain.invocation.key == enqueue.invocation.key

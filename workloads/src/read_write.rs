@@ -1,6 +1,7 @@
-//! `read-write`: registers that are read and written, for systems that speak a protocol of their own.
+//! The `read-write` workload reads and writes registers. It works with any client protocol.
 //!
-//! Written numbers are unique, so that a read names the write that it saw; keys rotate, so that no key's history grows long.
+//! Written numbers are unique, so each read identifies the write that it observed. Keys rotate to keep each key's
+//! history short.
 
 use std::time::Duration;
 
@@ -16,10 +17,11 @@ use crate::load::KeyDistribution;
 use crate::op::{generate_scripts, read_all_keys};
 use crate::{Client, Op, Script, Shape, Workload};
 
-/// What it asks of a system: `read`, which answers a number or nothing, and `write`, of a number that is [`Op::number`] 0.
+/// The operations that this workload requires. `read` returns a number or nil. `write` stores its first argument (see
+/// [`Op::number`]).
 pub const REGISTERS: Offer = Offer::Other("registers");
 
-/// The workload over clients that `client` makes.
+/// Returns the `read-write` workload for the given client constructor.
 pub const fn read_write(client: fn(Net, Duration) -> Box<dyn Client>) -> Workload {
     Workload {
         name: "read-write",
@@ -34,7 +36,7 @@ pub const fn read_write(client: fn(Net, Duration) -> Box<dyn Client>) -> Workloa
     }
 }
 
-/// Its operations on these keys.
+/// Generates reads and writes with the given key distribution.
 pub fn generate_with_keys(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistribution) -> Vec<Script> {
     let mut op_count: usize = 0;
     generate_scripts(rng, shape, |rng| {
@@ -45,7 +47,7 @@ pub fn generate_with_keys(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistribu
     })
 }
 
-/// A number as a history shows it; nothing is what a register holds before its first write.
+/// Converts a register's contents to a history value. `None` becomes nil, which is the value before the first write.
 pub fn to_history_value(number: Option<i64>) -> Value {
     number.map_or(Value::Nil, Value::Int)
 }

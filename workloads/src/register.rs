@@ -1,6 +1,6 @@
-//! `register`: every link is a register that is read, re-targeted, and re-targeted only if it still has a known target.
+//! The `register` workload treats each link as a register with read, write and compare-and-set operations.
 //!
-//! Urls are unique, so that a read names the write that it saw; keys rotate, so that no key's history grows long.
+//! URLs are unique, so each read identifies the write that it observed. Keys rotate to keep each key's history short.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use rand_chacha::ChaCha8Rng;
 use crate::op::{DEFAULT_ROTATION, generate_scripts, read_all_keys};
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `register` workload, which checks each link as a separate register.
 pub const REGISTER: Workload = Workload {
     name: "register",
     about: "read, update and compare-and-set links; checks each link as a separate register",
@@ -62,7 +62,7 @@ fn target_url(key: &str, write_index: usize) -> String {
     format!("https://example.com/{key}/{write_index}")
 }
 
-/// One operation on a link, whatever workload asks for it.
+/// Performs one operation on a link. Several workloads share this function.
 pub(crate) fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
     async move {
         let mut client = LinkClient::new(client);
@@ -80,7 +80,8 @@ pub(crate) fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op)
     .boxed_local()
 }
 
-/// What the answer to a write shows: that it was done, or the present target.
+/// Converts the response to a write into a history value: the operation's arguments on success, or a refusal with the
+/// current target.
 pub(crate) fn write_response_to_value(response: WriteResult, op: &Op) -> Value {
     match response {
         WriteResult::Done => op.value(),

@@ -1,6 +1,8 @@
-//! `retarget`: every link is a register that is read and re-targeted blindly. The links exist from the beginning, so that
-//! a system without consensus can serve it: nobody claims, compares or deletes anything. A link that is created again is
-//! acknowledged while it has its first target, and else refused with the one that it has.
+//! The `retarget` workload treats each link as a register with reads and unconditional writes.
+//!
+//! The links exist from the start, and there are no claims, compare-and-sets or deletes, so a system without consensus
+//! can run this workload. Creating a link again succeeds while the link has its initial target. Otherwise, the request
+//! is refused with the current target.
 
 use std::sync::Arc;
 
@@ -18,7 +20,7 @@ use crate::op::{DEFAULT_ROTATION, create_link_ops, generate_scripts, read_all_ke
 use crate::register::write_response_to_value;
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `retarget` workload, which reads and unconditionally updates links.
 pub const RETARGET: Workload = Workload {
     name: "retarget",
     about: "read and unconditionally update links that exist from the start",
@@ -31,10 +33,11 @@ pub const RETARGET: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
-/// Several reads come between two writes of a link: an order that they disagree on shows only then.
+/// The percentage of operations that are reads. Disagreement about the order of writes is visible only if several reads
+/// occur between two writes.
 const READS_PERCENT: u32 = 72;
 
-/// How many create the link again.
+/// The percentage of operations that create an existing link again.
 const CREATES_PERCENT: u32 = 4;
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
@@ -54,12 +57,12 @@ fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     })
 }
 
-/// The url that a link is created with: the link's code is its hash.
+/// Returns the initial URL of a link. The link's code is the hash of this URL.
 pub(crate) fn initial_url(link_index: usize) -> String {
     format!("https://example.com/{link_index}")
 }
 
-/// Creates every link that the scripts ask for.
+/// Returns the operations that create every link used in the scripts.
 pub(crate) fn setup(scripts: &[Script]) -> Vec<Op> {
     create_link_ops(scripts, initial_url)
 }

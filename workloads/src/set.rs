@@ -1,4 +1,5 @@
-//! `set`: clients create links; at the end every link is looked for at every node: is an acknowledged write lost?
+//! The `set` workload creates links and looks for each link on every node at the end, to detect lost acknowledged
+//! writes.
 
 use std::sync::Arc;
 
@@ -15,7 +16,7 @@ use rand_chacha::ChaCha8Rng;
 use crate::op::generate_scripts;
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `set` workload, which checks for lost writes.
 pub const SET: Workload = Workload {
     name: "set",
     about: "create links and look for each one on every node at the end; checks for lost writes",
@@ -40,17 +41,17 @@ fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     })
 }
 
-/// One read: of every link that was ever asked for.
+/// Returns a single read of all the links that the scripts try to create.
 fn final_reads(scripts: &[Script]) -> Vec<Op> {
     let mut urls: Vec<&str> = scripts.iter().flatten().map(|planned| planned.op.arg(0)).collect();
     urls.sort_unstable();
     vec![Op::new("read", urls)]
 }
 
-/// At most this many links of one read are followed at the same time.
+/// The maximum number of links that one read follows concurrently.
 const MAX_CONCURRENT_LOOKUPS: usize = 32;
 
-/// Those of `urls` whose links are there.
+/// Follows the link for each of `urls`, and returns the targets of the links that exist.
 async fn find_existing_links(mut client: Client, node: &Arc<str>, urls: &[&str]) -> Result<Vec<Value>, CallError> {
     let mut client = LinkClient::new(&mut client);
     let mut targets = Vec::new();
@@ -65,7 +66,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
         match op.f.as_str() {
             "add" => match LinkClient::new(client).create(node, op.arg(0)).await? {
                 WriteResult::Done => Ok(op.value()),
-                // Its code belongs to another url: this link was not created, and the set never held it.
+                // The code belongs to another URL, so this link was not created and was never in the set.
                 refusal => Err(CallError::Refused(format!("{refusal:?}"))),
             },
             "read" => {

@@ -1,8 +1,11 @@
-//! `set-rmw`: an application keeps a set as one value under one link: it reads the link, adds an element, re-targets blindly.
+//! The `set-rmw` workload stores a set in a single link. To add an element, a client reads the link, appends the
+//! element and writes the link back unconditionally.
 //!
-//! Source: Kingsbury 2013, "Call me maybe: Riak", last write wins. No register prevents the lost updates, not even a
-//! linearizable one: two clients that read the same value overwrite each other. What is judged is the application on top
-//! of its store; a store that only claims registers breaks no promise here.
+//! Even a linearizable register cannot prevent lost updates here, because two clients that read the same value
+//! overwrite each other. The workload checks the application on top of the store. A failure does not mean that the
+//! store has violated its register guarantees.
+//!
+//! Source: Kingsbury 2013, "Call me maybe: Riak" (last write wins).
 
 use std::sync::Arc;
 
@@ -19,7 +22,7 @@ use rand_chacha::ChaCha8Rng;
 use crate::op::{create_link_ops, generate_scripts, read_all_keys};
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `set-rmw` workload, which demonstrates lost updates in read-modify-write cycles.
 pub const SET_RMW: Workload = Workload {
     name: "set-rmw",
     about: "keep a set in one link using read-modify-write; demonstrates lost updates without a lock",
@@ -34,10 +37,10 @@ pub const SET_RMW: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
-/// The most elements that fit into a url, at five characters each.
+/// The maximum number of elements that fit in a URL, at five characters each.
 const ELEMENTS_PER_SET: u128 = 350;
 
-/// All sets live through the whole run, so that every fault falls into every set's life.
+/// Generates the `add` operations. Every set is in use for the whole run, so every fault can affect every set.
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     let element_count = shape.length.as_millis() * u128::from(shape.rate) / 1000;
     let set_count = element_count / ELEMENTS_PER_SET + 1;
@@ -48,12 +51,12 @@ fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     })
 }
 
-/// The url of an empty set; the link's code is its hash.
+/// Returns the URL of an empty set. The link's code is the hash of this URL.
 fn empty_set_url(set_index: u128) -> String {
     format!("https://example.com/set/{set_index}?")
 }
 
-/// Creates every set that the scripts add to.
+/// Returns the operations that create every set used in the scripts.
 fn setup(scripts: &[Script]) -> Vec<Op> {
     create_link_ops(scripts, |number| empty_set_url(number as u128))
 }
@@ -78,18 +81,19 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
     .boxed_local()
 }
 
-/// The url that holds the set.
+/// Reads the URL that currently holds the set.
 async fn read_set_url(client: &mut LinkClient<'_>, node: &Arc<str>, op: &Op) -> Result<String, CallError> {
     let target = client.follow(node, op.key()).await?;
     target.ok_or_else(|| CallError::Refused(format!("the set {} does not exist", op.key())))
 }
 
-/// An add that ended at its read has written nothing, whatever became of the read.
+/// Converts an error from the read phase of an `add` to `NotSent`. Nothing was written, regardless of the outcome of
+/// the read.
 fn to_not_sent(error: &CallError) -> CallError {
     CallError::NotSent(error.to_string())
 }
 
-/// The elements in a url.
+/// Returns the elements of the set that is encoded in a URL.
 fn parse_elements(url: &str) -> impl Iterator<Item = &str> {
     url.split_once('?').map_or("", |(_, elements)| elements).split(',').filter(|element| !element.is_empty())
 }

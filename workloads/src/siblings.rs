@@ -1,7 +1,9 @@
-//! `siblings`: clients claim the same aliases, and whoever was told that it has one is shown there from then on, if beside others.
+//! The `siblings` workload makes clients claim the same aliases. Every successful claim must stay visible, possibly
+//! alongside other claims.
 //!
-//! Where two can be given one alias at a time, as on two sides of a cut, the loser is to be kept as the winner's sibling: the
-//! alias is a set of urls that only grows. A store that gives it once shows a set of one.
+//! If two clients can both claim an alias, for example on opposite sides of a partition, the store must keep the losing
+//! URL as a sibling of the winner. An alias is therefore a grow-only set of URLs. In a store that grants each alias
+//! only once, the set has one element.
 
 use std::sync::Arc;
 
@@ -18,7 +20,7 @@ use crate::op::{KeyRotation, generate_scripts, read_all_keys};
 use crate::register::write_response_to_value;
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `siblings` workload, which checks that concurrent claims are all kept.
 pub const SIBLINGS: Workload = Workload {
     name: "siblings",
     about: "claim aliases through all nodes at once; checks that every successful claim stays visible, possibly as a \
@@ -35,8 +37,8 @@ pub const SIBLINGS: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
-/// Aliases are soon taken, and who comes later is refused; but each costs a final read of every node, which counts a redirect and may
-/// wait for a slow disk.
+/// Aliases rotate quickly because claims on a taken alias are refused. However, each alias costs a final read on every
+/// node, which counts a redirect and may wait for a slow disk.
 const ALIAS_ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 16 };
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {

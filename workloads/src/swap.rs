@@ -1,6 +1,8 @@
-//! `swap`: transactions that exchange the targets of two links, and snapshots of all of them: no target is lost or doubled.
+//! The `swap` workload runs transactions that exchange the targets of two links, and reads snapshots of each group of
+//! links. No target may be lost or duplicated.
 //!
-//! The bank of Jepsen's tests, with links for accounts: a swap moves everything, and a half of one shows.
+//! This is Jepsen's bank test with links in place of accounts. A swap moves the entire balance, so a partially applied
+//! swap is visible.
 
 use std::sync::Arc;
 
@@ -21,7 +23,7 @@ use crate::op::{generate_scripts, keys};
 use crate::transaction::{self, step};
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `swap` workload, which checks that transactions are atomic.
 pub const SWAP: Workload = Workload {
     name: "swap",
     about: "swap the targets of two links in one transaction; checks that every snapshot contains each target once",
@@ -34,11 +36,11 @@ pub const SWAP: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
-/// Links are swapped within their group, and a snapshot is of one group.
+/// The number of link groups. Each swap and each snapshot stays within one group.
 const GROUP_COUNT: usize = 3;
 const LINKS_PER_GROUP: usize = 4;
 
-/// All groups live through the whole run, so that every fault falls into every group's life.
+/// Generates swaps and snapshots. Every group is in use for the whole run, so every fault can affect every group.
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     generate_scripts(rng, shape, |rng| {
         let group = format!("g{}", rng.random_range(0..GROUP_COUNT));
@@ -56,7 +58,8 @@ fn snapshot_op(group: &str) -> Op {
     Op { key: Some(group.to_owned()), ..Op::new("read", link_codes(group)) }
 }
 
-/// The urls of a group; each link is created under its url's code, and keeps that when its target moves.
+/// Returns the initial URLs of a group. Each link is created under its URL's code, and keeps that code when its target
+/// changes.
 fn initial_urls(group: &str) -> impl Iterator<Item = String> {
     (0..LINKS_PER_GROUP).map(move |number| format!("https://example.com/{group}/{number}"))
 }
@@ -65,7 +68,7 @@ fn link_codes(group: &str) -> Vec<String> {
     initial_urls(group).map(|url| code(&url)).collect()
 }
 
-/// Creates the links of every group that is asked for.
+/// Returns the operations that create the links of every group used in the scripts.
 fn setup(scripts: &[Script]) -> Vec<Op> {
     let groups = keys(scripts);
     groups.iter().flat_map(|group| initial_urls(group).map(|url| Op::on(group, "create", &[&url]))).collect()
@@ -95,7 +98,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
     .boxed_local()
 }
 
-/// The target of each link that was read.
+/// Converts the response of a read transaction to a map from each link to its target.
 fn parse_targets(response: &Value) -> Result<Value, CallError> {
     let to_pair = |read: &Value| match read.as_list()? {
         [_, link, target] => Some((link.clone(), target.clone())),

@@ -1,4 +1,5 @@
-//! Transactions as plans and histories hold them: a list of micro-operations `[f, key, value]`, each one argument.
+//! Encodes transactions for plans and histories. A transaction is a list of micro-operations of the form
+//! `[f, key, value]`, and each micro-operation is one argument.
 
 use netsplit_checker::Value;
 use netsplit_runtime::net::call::CallError;
@@ -6,20 +7,20 @@ use serde_json::{Value as Json, json};
 
 use crate::op;
 
-/// The name of an operation that is a transaction.
+/// The operation name that is used for transactions.
 pub(crate) const TXN: &str = "txn";
 
-/// The argument for one micro-operation.
+/// Builds the argument for one micro-operation.
 pub(crate) fn step(f: &str, key: &str, value: impl Into<Json>) -> Json {
     json!([f, key, value.into()])
 }
 
-/// The body of the request that runs these micro-operations as one transaction.
+/// Returns the body of a request that runs `steps` as one transaction.
 pub(crate) fn request_body(steps: &[Json]) -> String {
     json!(steps).to_string()
 }
 
-/// What a transaction answered, as a history shows it.
+/// Parses a transaction's response body into a history value. Invalid JSON is treated as a lost response.
 pub(crate) fn parse_response(body: &str) -> Result<Value, CallError> {
     let parsed_json: Result<Json, _> = serde_json::from_str(body);
     parsed_json

@@ -1,4 +1,4 @@
-//! `words`: texts whose words are to be counted, each a job; every count that is read must be exact.
+//! The `words` workload submits texts as word-count jobs. Every count that is read must be exact.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::op::generate_scripts;
 use crate::ping::u64_to_value;
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
-/// The workload.
+/// The `words` workload, which checks that word counts are exact and that no job is lost.
 pub const WORDS: Workload = Workload {
     name: "words",
     about: "submit texts and read their word counts; checks that counts are exact and no accepted job is lost",
@@ -30,10 +30,10 @@ pub const WORDS: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
-/// A job is as much work as so many operations of other workloads.
+/// The cost of one job, measured in operations of other workloads. The request rate is divided by this number.
 const JOB_COST_IN_OPS: u32 = 7;
 
-/// Reads are of one of so many jobs, the latest.
+/// A read picks one of this many most recently submitted jobs.
 const RECENT_JOB_WINDOW: usize = 6;
 
 const VOCABULARY: [&str; 10] = ["the", "net", "split", "node", "link", "and", "of", "map", "word", "again"];
@@ -51,14 +51,14 @@ fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     })
 }
 
-/// A few chunks of words, most of them more than once.
+/// Generates a random text that is a few chunks long. Most words occur more than once.
 fn random_text(rng: &mut ChaCha8Rng) -> String {
     let words = rng.random_range(10..40);
     let words: Vec<&str> = (0..words).map(|_| *VOCABULARY.choose(rng).expect("there are words")).collect();
     words.join(" ")
 }
 
-/// Every job's counts; a job that is not done is asked for again.
+/// Returns a read of every job's counts. The read is repeated if the job has not finished.
 fn final_reads(scripts: &[Script]) -> Vec<Op> {
     let submits = scripts.iter().flatten().filter(|planned| planned.op.f == "submit");
     submits.map(|planned| Op::on(planned.op.key(), "read", &[])).collect()

@@ -1,25 +1,25 @@
-//! Histories of an atomic register under load, for benches and for tests of bounds.
+//! Generates histories of an atomic register under load, for benchmarks and for tests of resource limits.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_checker::{Actor, Event, History, Kind, Value};
 
-/// What to draw a history of an atomic register from.
+/// The parameters for generating a history of an atomic register.
 #[derive(Clone, Copy)]
 pub(crate) struct HistoryConfig {
     pub(crate) operations: u64,
     pub(crate) clients: u64,
     pub(crate) keys: u64,
-    /// Of a thousand writes, how many never return.
+    /// The number of writes per thousand that never return.
     pub(crate) pending_permille: u64,
-    /// The position of an operation from which on the first read shows a value overwritten long before.
+    /// If set, the first read to complete after this many invocations returns a stale value.
     pub(crate) stale_at: Option<u64>,
-    /// Values are written again and again, so that the zones do not apply.
+    /// Whether written values repeat, which rules out the zone-based checker.
     pub(crate) repeat_values: bool,
 }
 
-/// Steele, Lea & Flood 2014.
+/// The `SplitMix64` random number generator (Steele, Lea & Flood 2014).
 struct SplitMix(u64);
 
 impl SplitMix {
@@ -32,16 +32,17 @@ impl SplitMix {
     }
 }
 
-/// A client's open operation: its value (of a write), what it saw once it took effect, and its key.
+/// A client's in-flight operation.
 #[derive(Clone)]
 struct PendingOp {
     written_value: Option<i64>,
+    /// The register's value just after the operation took effect, or `None` if it has not taken effect yet.
     observed_value: Option<i64>,
     key: usize,
 }
 
 impl HistoryConfig {
-    /// The history.
+    /// Generates the history. The seed is fixed, so the result is deterministic.
     pub(crate) fn generate(self) -> History {
         let mut rng = SplitMix(7);
         let mut events = Vec::new();

@@ -1,8 +1,9 @@
-//! Details that templates take from the run, and the phrases that all templates share.
+//! Run-specific details for the descriptions of findings, and formatting functions that all description templates
+//! share.
 
 use crate::{Operation, Value};
 
-/// Maximum number of characters shown of a value or key.
+/// The maximum number of characters of a value or key that a description shows.
 const MAX_CHARS: usize = 100;
 /// Maximum number of operations that a sentence lists.
 pub(super) const MAX_LISTED: usize = 8;
@@ -44,7 +45,8 @@ impl<'a> Context<'a> {
         self.element.unwrap_or("element")
     }
 
-    /// Returns `alias "a1"`, or `the alias` if the history has no keys.
+    /// Formats the object that `key` identifies, such as `alias "a1"`. An empty key gives just the noun, such as
+    /// `the alias`.
     pub(super) fn format_object(&self, default_noun: &'a str, key: &str) -> String {
         let noun = self.object_noun(default_noun);
         if key.is_empty() { format!("the {noun}") } else { format!("{noun} {}", truncate_text(key.to_owned())) }
@@ -54,7 +56,7 @@ impl<'a> Context<'a> {
         self.operations.binary_search_by_key(&index, Operation::index).ok().map(|position| &self.operations[position])
     }
 
-    /// Returns `#4 at n1`, where n1 is the node that received the request, or `#4` if the node is unknown.
+    /// Formats an operation and the node that received it, such as `#4 at n1`. Omits the node if it is unknown.
     pub(super) fn op(&self, index: u64) -> String {
         match self.operation(index).and_then(|operation| operation.invocation.node.as_deref()) {
             Some(node) => format!("#{index} at {node}"),
@@ -62,7 +64,8 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Returns the time from the completion of `first` to the start of `second`, such as `80 ms later`.
+    /// Formats the time from the completion of operation `first` to the start of operation `second`, such as
+    /// `80 ms later`.
     pub(super) fn format_delay(&self, first: u64, second: u64) -> String {
         let gap = || self.operation(second)?.invocation.time.checked_sub(self.operation(first)?.completion?.time);
         match gap().map(|gap| gap.as_millis()) {
@@ -74,7 +77,7 @@ impl<'a> Context<'a> {
     }
 }
 
-/// Shortens a long text.
+/// Truncates `text` to `MAX_CHARS` characters. Appends an ellipsis if any characters were removed.
 pub(super) fn truncate_text(mut text: String) -> String {
     if let Some((end, _)) = text.char_indices().nth(MAX_CHARS) {
         text.truncate(end);
@@ -83,7 +86,7 @@ pub(super) fn truncate_text(mut text: String) -> String {
     text
 }
 
-/// Formats a value, shortened if it is long.
+/// Formats a value and truncates the result if it is long.
 pub(super) fn format_value(value: &Value) -> String {
     truncate_text(value.to_string())
 }
@@ -93,7 +96,7 @@ pub(super) fn format_node(name: &Value) -> String {
     name.as_text().map_or_else(|| format_value(name), |name| truncate_text(name.to_owned()))
 }
 
-/// Returns `a`, `a and b`, or `a, b and c`. A long list ends with the number of omitted items.
+/// Joins items into an English list, such as `a, b and c`. A long list ends with the number of omitted items.
 pub(super) fn format_list(items: &[String]) -> String {
     match items {
         [] => "nothing".to_owned(),
@@ -105,12 +108,12 @@ pub(super) fn format_list(items: &[String]) -> String {
     }
 }
 
-/// Returns `#1, #4 and #6`.
+/// Formats operation indices as an English list, such as `#1, #4 and #6`.
 pub(super) fn format_indices(indices: &[u64]) -> String {
     format_list(&indices.iter().map(|index| format!("#{index}")).collect::<Vec<_>>())
 }
 
-/// Returns `once`, `twice` or `3 times`.
+/// Formats a count as `once`, `twice` or `3 times`.
 pub(super) fn format_times(count: i64) -> String {
     match count {
         1 => "once".to_owned(),

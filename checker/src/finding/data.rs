@@ -1,26 +1,28 @@
-//! Anomalies of sets, counters, queues, swaps and auctions.
+//! Anomalies of the set, counter, queue, swap and auction workloads.
 
 use super::context::{MAX_LISTED, format_indices, format_list, format_times, format_value, truncate_text};
 use super::{Anomaly, Context, Title};
 use crate::Value;
 
-/// An anomaly of one element of a set.
+/// An anomaly that involves a single element of a set.
 #[derive(Debug)]
 pub(crate) struct SetAnomaly {
     /// The element, already formatted.
     pub(crate) element: String,
-    /// The read that shows the anomaly.
+    /// The index of the read that reveals the anomaly.
     pub(crate) read: u64,
     pub(crate) problem: SetProblem,
 }
 
+/// The ways in which a read can be wrong about an element of a set.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum SetProblem {
-    /// The read omits the element. `known` completed before the read and is either `add` or showed the element.
+    /// The read omits the element. `known` is the operation that completed before the read and proves that the element
+    /// was stored: either `add` itself or an operation that observed the element.
     Missing { add: u64, known: u64, reappears: bool },
-    /// No client had tried to add the element.
+    /// The read contains the element, but no client had tried to add it.
     Phantom,
-    /// The add of the element failed.
+    /// The read contains the element, although the operation that tried to add it failed.
     Failed { add: u64 },
     /// The read contains the element more than once.
     Duplicated,
@@ -81,19 +83,20 @@ impl Anomaly for SetAnomaly {
     }
 }
 
+/// A counter read that returned an impossible value.
 #[derive(Debug)]
 pub(crate) enum CounterAnomaly {
-    /// `read` returned less than `bound`, the initial value plus `updates`.
+    /// `read` returned less than the lower `bound`, which is the initial value plus `updates`.
     TooLow { read: u64, value: i128, bound: i128, updates: Updates },
-    /// `read` returned more than `bound`, the initial value plus `updates`.
+    /// `read` returned more than the upper `bound`, which is the initial value plus `updates`.
     TooHigh { read: u64, value: i128, bound: i128, updates: Updates },
     /// No subset of the updates with unknown outcomes gives the value of a final read.
     NoSuchSum { read: u64, value: i128, updates: Updates },
-    /// A node returned a lower value than before, without a restart in between.
+    /// A node returned a lower value than in an earlier read, although it did not restart between the two reads.
     WentBack { node: String, reads: [(u64, i64); 2] },
 }
 
-/// The updates that determine the bound of a read.
+/// The updates that determine the lower or upper bound on the value of a read.
 #[derive(Debug)]
 pub(crate) struct Updates {
     pub(crate) indices: Vec<u64>,
@@ -101,7 +104,7 @@ pub(crate) struct Updates {
 }
 
 impl Updates {
-    /// Returns `2 increments (#1 and #4)`.
+    /// Formats the number of updates and their indices, such as `2 increments (#1 and #4)`.
     fn describe(&self) -> String {
         let noun = if self.has_decrements { "update" } else { "increment" };
         match self.indices.len() {
@@ -166,15 +169,18 @@ impl Anomaly for CounterAnomaly {
     }
 }
 
-/// A message that was not delivered as often as it was enqueued.
+/// A message whose number of deliveries does not match the number of times it was enqueued.
 #[derive(Debug)]
 pub(crate) struct QueueAnomaly {
     pub(crate) message: Value,
+    /// The indices of the enqueues that succeeded.
     pub(crate) acknowledged: Vec<u64>,
+    /// The indices of the enqueues with an unknown outcome.
     pub(crate) unknown: Vec<u64>,
+    /// The indices of the enqueues that failed.
     pub(crate) failed: Vec<u64>,
     pub(crate) dequeues: Vec<u64>,
-    /// The last successful drain of the queue.
+    /// The index of the last successful drain of the queue.
     pub(crate) drain: Option<u64>,
 }
 
@@ -229,6 +235,7 @@ impl Anomaly for QueueAnomaly {
     }
 }
 
+/// An invalid snapshot in a workload where clients only swap values between objects.
 #[derive(Debug)]
 pub(crate) enum SnapshotAnomaly {
     /// The snapshot contains a value that no client created.
@@ -240,11 +247,12 @@ pub(crate) enum SnapshotAnomaly {
         repeated: Option<(Value, Vec<Value>)>,
         /// A missing value and the operation that created it.
         missing: Option<(Value, u64)>,
-        /// A swap of the objects that hold the repeated value, and whether it was acknowledged.
+        /// A swap between the objects that hold the repeated value, and whether that swap was acknowledged.
         swap: Option<(u64, bool)>,
-        /// The recent swaps that involve at least one of these objects, if `swap` is `None`.
+        /// The recent swaps that involve at least one of the objects that hold the repeated value. Only used if `swap`
+        /// is `None`.
         related: Vec<u64>,
-        /// A later snapshot that is consistent.
+        /// The index of a later snapshot that is consistent, if there is any.
         recovered: Option<u64>,
     },
 }
@@ -313,12 +321,13 @@ impl Anomaly for SnapshotAnomaly {
     }
 }
 
-/// An operation of an auction and the amount that it bid or announced.
+/// The index of an auction operation and the amount that the operation bid or announced.
 pub(crate) type IndexedAmount = (u64, i64);
 
+/// An auction that announced the wrong winner.
 #[derive(Debug)]
 pub(crate) enum AuctionAnomaly {
-    /// The announced amount had not been bid.
+    /// No client had bid the announced amount.
     Phantom(IndexedAmount),
     /// Two announcements name different winners.
     TwoWinners([IndexedAmount; 2]),

@@ -1,18 +1,19 @@
-//! Anomalies of locks, fencing tokens and leaders.
+//! Anomalies of locks, fencing tokens and leader election.
 
 use super::context::format_node;
 use super::order::{counterexample, precedes};
 use super::{Anomaly, Context, Title};
 use crate::{Evidence, Operation, Outcome, Value};
 
-/// An operation and the fencing token that it carried or received.
+/// The index of an operation and the fencing token that the operation carried or received.
 pub(crate) type IndexedToken = (u64, i64);
 
+/// A violation of the guarantees of a lock or its fencing tokens.
 #[derive(Debug)]
 pub(crate) enum LockAnomaly {
     /// Two acquires succeeded, and neither client started a release before both had completed.
     TwoHolders([u64; 2]),
-    /// The holder's `release` was rejected.
+    /// The lock holder's `release` was rejected as if the client did not hold the lock.
     Forgotten { acquire: u64, release: u64 },
     /// `acquire` was rejected after the last holder's `release` had succeeded.
     StillHeld { holder: u64, release: u64, acquire: u64 },
@@ -20,14 +21,16 @@ pub(crate) enum LockAnomaly {
     StaleToken { newest: IndexedToken, stale: IndexedToken },
     /// The `second` acquire received a token that is not greater than the token of the `first`.
     TokenReused { first: IndexedToken, second: IndexedToken },
-    /// A write was rejected although its token was at least `newest`.
+    /// A write was rejected although its token was at least `newest`, the newest token according to the response.
     WronglyRejected { write: IndexedToken, newest: i64 },
 }
 
-/// Returns the anomaly that a linearizability counterexample of a lock with owners shows, if it is a known kind.
+/// Classifies a linearizability counterexample for a lock that tracks its owner. Returns `None` if the counterexample
+/// matches no known kind of anomaly.
 pub(crate) fn classify(operations: &[Operation<'_>], evidence: &Evidence) -> Option<LockAnomaly> {
     let involved_ops = counterexample(operations, evidence);
     let culprit = involved_ops.iter().find(|operation| Some(operation.index()) == evidence.culprit)?;
+    // For an `ok` operation, returns whether the request was granted, and the fencing token if the response has one.
     let result = |operation: &Operation<'_>| match operation.outcome() {
         Outcome::Ok(result) => Some((result.as_refused().is_none(), result.as_int())),
         Outcome::Fail | Outcome::Info => None,
@@ -136,30 +139,33 @@ impl Anomaly for LockAnomaly {
     }
 }
 
-/// One run of a job that only the leader may run.
+/// A single execution of a job that only the leader may run.
 #[derive(Debug)]
 pub(crate) struct JobRun {
     pub(crate) index: u64,
     pub(crate) leader: Value,
+    /// The fencing token that the leader used.
     pub(crate) token: i64,
+    /// The sequence number that the job issued.
     pub(crate) number: i64,
 }
 
-/// How the second of two runs of the job contradicts the first.
+/// The ways in which the second of two job runs can contradict the first.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Conflict {
-    /// It started after the first had completed, with an older token.
+    /// The second run used an older token, although it started after the first run had completed.
     OlderToken,
-    /// It issued a higher number with an older token.
+    /// The second run used an older token but issued a higher sequence number.
     Overtaken,
-    /// Another node used the same token.
+    /// The two runs used the same token on different nodes.
     SameToken,
-    /// It issued the same number.
+    /// The two runs issued the same sequence number.
     SameNumber,
-    /// It started after the first had completed, and issued a lower number.
+    /// The second run issued a lower sequence number, although it started after the first run had completed.
     LowerNumber,
 }
 
+/// Two runs of the leader's job that contradict each other.
 #[derive(Debug)]
 pub(crate) struct LeaderAnomaly {
     pub(crate) conflict: Conflict,

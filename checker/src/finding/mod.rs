@@ -39,10 +39,10 @@ use crate::Evidence;
 
 /// A kind of anomaly, with the operations and values that prove it. Operations are identified by their invocation index.
 pub(crate) trait Anomaly: Debug + Send + Sync {
-    /// Returns the headline.
+    /// Returns the headline of the finding.
     fn title(&self, context: &Context<'_>) -> Title;
 
-    /// Returns complete sentences, without the final period. `key` is [`Evidence::key`].
+    /// Describes the anomaly in complete sentences, without the final period. `key` is [`Evidence::key`].
     fn describe(&self, key: &str, context: &Context<'_>) -> String;
 
     /// Returns the operations that the description mentions and that [`Evidence::operations`] may omit.
@@ -57,7 +57,7 @@ pub(crate) trait Anomaly: Debug + Send + Sync {
 pub struct Title {
     /// The name of the anomaly, such as `Lost write`.
     pub name: &'static str,
-    /// The action of the system, such as `dropped an acknowledged write`.
+    /// The phrase that describes the system's incorrect behavior, such as `dropped an acknowledged write`.
     pub predicate: String,
 }
 
@@ -67,12 +67,13 @@ impl Title {
     }
 }
 
-/// A violation in typed form. See [`Checker::check_with_findings`](crate::Checker::check_with_findings).
+/// A violation that a checker found, as structured data. See
+/// [`Checker::check_with_findings`](crate::Checker::check_with_findings).
 #[derive(Debug)]
 pub struct Finding {
     evidence: Evidence,
     anomaly: Box<dyn Anomaly>,
-    /// The culprit, if it is a violation only because it started after the settle time.
+    /// The index of the offending read, if that read is a violation only because it started after the settle time.
     final_read: Option<u64>,
 }
 
@@ -87,7 +88,8 @@ impl Finding {
         Finding { evidence, anomaly, final_read: None }
     }
 
-    /// Notes that the model allows stale reads before the index `settled_from`.
+    /// Records that the model allows stale reads before the history index `settled_from`, and renders the summary
+    /// again.
     pub(crate) fn allow_stale_reads_until(mut self, settled_from: Option<u64>) -> Finding {
         self.final_read =
             self.evidence.culprit.filter(|read| settled_from.is_some_and(|settle_index| *read >= settle_index));
@@ -115,7 +117,7 @@ impl Finding {
         self.anomaly.supporting_operations()
     }
 
-    /// Returns the headline.
+    /// Returns the headline of the finding.
     pub fn title(&self, context: &Context<'_>) -> Title {
         self.anomaly.title(context)
     }
@@ -133,7 +135,7 @@ impl Finding {
     }
 }
 
-/// Moves `new_findings` to the end of `findings` and returns the evidence for the verdict.
+/// Appends `new_findings` to `findings` and returns the evidence of the appended findings, for use in the verdict.
 pub(crate) fn record(new_findings: Vec<Finding>, findings: &mut Vec<Finding>) -> Vec<Evidence> {
     let evidence = new_findings.iter().map(|finding| finding.evidence.clone()).collect();
     findings.extend(new_findings);

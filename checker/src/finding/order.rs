@@ -1,4 +1,4 @@
-//! A linearizability violation that matches no more specific anomaly.
+//! The fallback description for a linearizability violation that matches no more specific anomaly.
 
 use super::context::{MAX_LISTED, format_list};
 use super::{Anomaly, Context, Title};
@@ -7,17 +7,19 @@ use crate::{Evidence, Operation, Outcome};
 /// Maximum number of allowed results that the description lists.
 const MAX_ALLOWED: usize = 3;
 
-/// No order of the operations explains the result of the culprit.
+/// A violation in which no order of the operations explains the result of the culprit (the offending operation).
 #[derive(Debug)]
 pub(crate) struct NoValidOrder {
-    /// Each operation with its description in the model's terms.
+    /// The index of the offending operation, and its description in the model's terms.
     culprit: (u64, String),
+    /// The index and description of every other operation in the counterexample.
     others: Vec<(u64, String)>,
     /// The values that the culprit could have returned, if it returns a value.
     allowed: Vec<String>,
 }
 
-/// Returns the operations that `evidence` lists, or none if one is missing. `operations` must be in invocation order.
+/// Looks up the operations that `evidence` lists. Returns an empty vector if any of them is missing. `operations` must
+/// be in invocation order.
 pub(crate) fn counterexample<'h>(operations: &[Operation<'h>], evidence: &Evidence) -> Vec<Operation<'h>> {
     let find_operation =
         |index| operations.binary_search_by_key(index, Operation::index).ok().map(|position| operations[position]);
@@ -30,7 +32,8 @@ pub(super) fn precedes(first: &Operation<'_>, second: &Operation<'_>) -> bool {
 }
 
 impl NoValidOrder {
-    /// `describe_op` describes an operation in the model's terms. Returns `None` if the evidence has no culprit.
+    /// Creates the anomaly from a counterexample. `describe_op` describes an operation in the model's terms. Returns
+    /// `None` if the evidence has no culprit.
     pub(crate) fn from_evidence(
         operations: &[Operation<'_>],
         evidence: &Evidence,

@@ -1,10 +1,11 @@
-//! Anomalies of names, groups, supervised processes, mailboxes and jobs.
+//! Anomalies of name registries, process groups, supervised processes, mailboxes and jobs.
 
 use super::context::{format_indices, format_list, format_node, format_times, format_value, truncate_text};
 use super::{Anomaly, Context, Title};
 use crate::Value;
 
-/// A process, and the first and last operation that showed it holding a name.
+/// The period during which a process held a name, given by the first and last operation that observed the process
+/// holding it.
 #[derive(Debug)]
 pub(crate) struct Tenure {
     pub(crate) process: Value,
@@ -12,13 +13,17 @@ pub(crate) struct Tenure {
     pub(crate) last: u64,
 }
 
+/// A violation of the guarantees of a name registry, which maps each name to at most one live process.
 #[derive(Debug)]
 pub(crate) enum NameAnomaly {
-    /// Each process held the name before the other was last seen with it.
+    /// Two processes held the name at the same time: each process held it before the other process was last seen
+    /// holding it.
     TwoHolders([Tenure; 2]),
-    /// `read` reached a process after its node was stopped. `seen` showed the process before that.
+    /// `read` returned a process after its node had been stopped. The operation `seen` had observed the process before
+    /// the node stopped.
     DeadHolder { process: Value, node: String, seen: u64, read: u64 },
-    /// `later` showed `found`, which is nil or another process, while the process that `seen` showed was alive.
+    /// The operation `seen` observed `process` holding the name. While that process was still alive, the operation
+    /// `later` returned `found`, which is nil or another process.
     Lost { process: Value, seen: u64, later: u64, found: Value },
 }
 
@@ -82,9 +87,11 @@ pub(crate) struct MemberAnomaly {
     pub(crate) problem: MemberProblem,
 }
 
+/// The ways in which a read can be wrong about a member of a group.
 #[derive(Debug)]
 pub(crate) enum MemberProblem {
-    /// The read lists a member that never joined successfully. `attempts` are its requests.
+    /// The read lists a member that never joined successfully. `attempts` holds the indices of the requests for that
+    /// member.
     NeverJoined { attempts: Vec<u64> },
     /// The read omits a live member. `leave` is a request to leave that had no effect.
     Missing { join: u64, leave: Option<u64> },
@@ -92,7 +99,7 @@ pub(crate) enum MemberProblem {
     Left { join: u64, leave: u64 },
     /// The read lists a member whose node was stopped.
     Died { join: u64, node: String },
-    /// Only one of the read and `other` lists the member.
+    /// The read and the `other` read disagree about whether the member is in the group.
     Disputed { other: u64, is_in_other: bool },
 }
 
@@ -146,10 +153,10 @@ impl Anomaly for MemberAnomaly {
     }
 }
 
-/// A wrong location of a process, returned by a lookup after the settle time.
+/// A lookup after the settle time that returned a wrong location for a process.
 #[derive(Debug)]
 pub(crate) enum PlacementAnomaly {
-    /// The process runs on no node, although `start` was acknowledged.
+    /// The process is not running on any node, although `start` was acknowledged.
     NotRunning { start: u64, lookup: u64 },
     /// The process runs on several nodes.
     RunsTwice { lookup: u64, nodes: Vec<Value> },
@@ -197,11 +204,13 @@ impl Anomaly for PlacementAnomaly {
     }
 }
 
+/// A mailbox that contains an unexpected message or messages in the wrong order.
 #[derive(Debug)]
 pub(crate) enum MailboxAnomaly {
-    /// The mailbox contains a message that `sender` had not sent to its owner.
+    /// The mailbox contains a message that `sender` had not sent to the mailbox's owner.
     Phantom { read: u64, sender: String, message: Value },
-    /// The mailbox has the second of `sends` before the first, which was acknowledged before the second started.
+    /// The mailbox contains the two `sends` in reverse order, although the first send was acknowledged before the
+    /// second started.
     Reordered { read: u64, sender: String, sends: [(u64, Value); 2] },
 }
 
@@ -236,11 +245,13 @@ impl Anomaly for MailboxAnomaly {
     }
 }
 
+/// A wrong result of a word count job.
 #[derive(Debug)]
 pub(crate) enum WordCountAnomaly {
     /// `read` returned counts for a job that no client had submitted.
     Phantom { read: u64 },
-    /// `read` did not find the job. `seen` had returned it, or is `None` if `submit` was acknowledged before the read.
+    /// `read` did not find the job. `seen` is an earlier read that returned the job, or `None` if `submit` was
+    /// acknowledged before `read` started.
     Lost { submit: u64, seen: Option<u64>, read: u64 },
     /// `read` returned a wrong count for a word.
     Miscounted { submit: u64, read: u64, word: String, expected: i64, counted: i64 },

@@ -14,29 +14,32 @@ use crate::models::register::{RegisterOp, RegisterRet};
 pub(crate) struct Access {
     index: u64,
     op: RegisterOp,
-    /// `None` if the operation failed or its outcome is unknown.
+    /// The result of the operation, or `None` if the operation failed or its outcome is unknown.
     ret: Option<RegisterRet>,
 }
 
+/// A known kind of linearizability violation of a register.
 #[derive(Debug)]
 pub(crate) enum RegisterAnomaly {
-    /// `read` observed a value after `new` had replaced it. `old` is `None` for the initial value.
-    /// `after` is the operation on the old value that completed before `new` was seen.
+    /// `read` observed the `old` value after `new` had replaced it. `old` is `None` for the initial value. `after` is
+    /// the index of the operation on the old value that completed before the new value was observed.
     Stale { old: Option<Version>, new: Version, after: Option<u64>, read: Access },
     /// Two reads returned different values after the writes of both values were acknowledged.
     ReadsDisagree { writes: [Access; 2], reads: [Access; 2] },
-    /// Two claims took effect, and no delete can have come between them.
+    /// Two claims took effect, although no delete could have happened between them.
     DoubleClaim([Version; 2]),
     /// `read` observed the result of `chain`, a series of compare-and-sets that started from the value of `base`.
     /// `write` came between `base` and `read`, so it should have broken the chain or replaced its result.
     IgnoredWrite { base: Access, chain: Vec<Access>, write: Access, read: Access },
     /// Two compare-and-sets replaced the same value, which only `write` had written.
     DoubleCas { write: Option<Access>, winners: [Version; 2] },
-    /// `read` observed a value that no operation wrote. `denied` tried to write it, but failed or was rejected.
+    /// `read` observed a value that no operation wrote. `denied`, if present, tried to write that value but failed or
+    /// was rejected.
     NeverWritten { read: Access, denied: Option<Access> },
 }
 
-/// A write, and the read that shows when it had taken effect if its own response does not.
+/// A write that took effect. If the write's own response does not prove when it took effect, `observed_by` is a read
+/// that does.
 #[derive(Debug)]
 pub(crate) struct Version {
     write: Access,
@@ -61,7 +64,7 @@ impl Access {
         self.op.observed_value(Some(ret)).filter(|_| !is_ambiguous)
     }
 
-    /// Returns `Write #4 at n1`.
+    /// Formats the operation as the subject of a sentence, such as `Write #4 at n1`.
     fn format_subject(&self, context: &Context<'_>) -> String {
         let name = match self.op {
             RegisterOp::Read => "Read",
@@ -74,7 +77,7 @@ impl Access {
         format!("{name} {}", context.op(self.index))
     }
 
-    /// Returns `set key "k" to 1 and was acknowledged`.
+    /// Describes the effect and outcome of a write, such as `set key "k" to 1 and was acknowledged`.
     fn describe_effect(&self, object: &str) -> String {
         match (self.op.written_value().filter(|value| !value.is_nil()).map(format_value), self.ret.is_some()) {
             (Some(value), true) => format!("set {object} to {value} and was acknowledged"),
@@ -84,7 +87,8 @@ impl Access {
         }
     }
 
-    /// Returns `returned 1`. `adjective` goes before the value, as in `returned the old value 1`.
+    /// Describes the value that the operation observed, such as `returned 1`. `adjective` is inserted before the value,
+    /// as in `returned the old value 1`.
     fn describe_observation(&self, adjective: &str) -> String {
         let value = self
             .observed_value()
@@ -238,6 +242,7 @@ impl Version {
     }
 }
 
+/// Describes a stale read. The arguments correspond to the fields of [`RegisterAnomaly::Stale`].
 fn describe_stale(
     old: Option<&Version>,
     new: &Version,

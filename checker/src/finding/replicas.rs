@@ -4,6 +4,7 @@ use super::context::format_value;
 use super::{Anomaly, Context, Title};
 use crate::Value;
 
+/// A violation of the guarantees of an eventually consistent register.
 #[derive(Debug)]
 pub(crate) enum ReplicaAnomaly {
     /// Two reads after the settle time returned different values.

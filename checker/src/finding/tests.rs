@@ -1,4 +1,4 @@
-//! The description of each kind of anomaly, on the smallest history that shows it.
+//! Tests the description of each kind of anomaly, using the smallest history that exhibits the anomaly.
 
 use super::Context;
 use crate::history::notation::parse_history;

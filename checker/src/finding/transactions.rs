@@ -7,14 +7,14 @@ use crate::txn::{Anomaly as Kind, Scope};
 /// Maximum length of a cycle whose description explains every dependency.
 const MAX_EXPLAINED_EDGES: usize = 6;
 
-/// An anomaly that involves one key and needs no dependency cycle. The key is the key of the evidence.
+/// An anomaly that involves a single key and does not require a dependency cycle. The finding's evidence holds the key.
 #[derive(Debug)]
 pub(crate) enum TransactionAnomaly {
-    /// `reader` saw an element that it appended only later.
+    /// `reader` read an element that the same transaction did not append until later.
     FutureRead { reader: u64, element: Value },
     /// `reader` saw a list that contradicts its own earlier reads and appends.
     Internal { reader: u64, list: Value },
-    /// Two transactions saw lists of which neither is a prefix of the other.
+    /// Two transactions read lists, and neither list is a prefix of the other.
     IncompatibleOrder([(u64, Value); 2]),
     /// `reader` saw a list that ends with `element`, although `writer` appended more elements after it.
     IntermediateRead { reader: u64, writer: u64, element: Value },
@@ -22,9 +22,9 @@ pub(crate) enum TransactionAnomaly {
     Duplicate { reader: u64, element: Value },
     /// `reader` saw an element that no transaction appended.
     NeverAppended { reader: u64, element: Value },
-    /// `reader` saw an element of `writer`, which failed.
+    /// `reader` read an element appended by `writer`, a transaction that failed.
     AbortedRead { reader: u64, writer: u64, element: Value },
-    /// The `committed` append follows the append of a transaction that `failed`.
+    /// The `committed` append follows an element that the `failed` transaction appended.
     DirtyUpdate { committed: (u64, Value), failed: (u64, Value) },
     /// `reader` saw one append of `writer`, but not its append of `element` to `other_key`.
     FracturedRead { reader: u64, writer: u64, other_key: Value, element: Value },
@@ -137,16 +137,16 @@ pub(crate) struct Edge {
     pub(crate) from: u64,
     /// The transaction that must come second.
     pub(crate) to: u64,
-    /// A clause that gives the reason in terms of the data type, such as lists or registers.
+    /// A clause that explains the constraint in terms of the data type, such as lists or registers.
     pub(crate) reason: String,
 }
 
-/// Transactions of which each must come before the next, and the last before the first.
+/// A cycle of transactions in which each must come before the next, and the last must come before the first.
 #[derive(Debug)]
 pub(crate) struct DependencyCycle {
     /// The kind of the cycle.
     pub(crate) kind: Kind,
-    /// The edges in the order of the cycle.
+    /// The edges, in the order in which they form the cycle.
     pub(crate) edges: Vec<Edge>,
 }
 

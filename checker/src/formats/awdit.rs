@@ -1,5 +1,7 @@
-//! The text of AWDIT's tests: `r KEY VALUE` or `w KEY VALUE` a line, transactions between rules of `-`, sessions between
-//! rules of `=`.
+//! Parses the text format of AWDIT's tests.
+//!
+//! Each line is `r KEY VALUE` or `w KEY VALUE`. A line of `-` separates transactions, and a line of `=` separates
+//! sessions.
 
 use super::FormatError;
 use super::cursor::{ReadContext, decode_utf8};
@@ -41,7 +43,8 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
     Ok((history, Vec::new()))
 }
 
-/// Ends the transaction; one without steps is none, so that a rule may stand at either end of a session.
+/// Adds the transaction to the current session. An empty transaction is dropped, so a session may start or end with a
+/// separator.
 fn finish_transaction(sessions: &mut [(u64, Vec<Transaction>)], transaction: &mut Transaction) {
     let completed_txn = std::mem::take(transaction);
     if let Some((_, transactions)) = sessions.last_mut()

@@ -1,4 +1,4 @@
-//! Which process did an operation, where a file names its clients or leaves them out.
+//! Assigns process numbers to operations in files that identify clients by name or not at all.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -6,11 +6,13 @@ use std::sync::Arc;
 use crate::excerpt::truncate_for_display;
 use crate::{Actor, Event, Kind};
 
-/// As many clients are named in a remark.
+/// The maximum number of clients that a warning lists by name.
 const MAX_LISTED_CLIENTS: usize = 4;
 
-/// Gives clients with names the numbers of processes, as one operation after another tells them apart by these. Who only
-/// notes what happens (`info`) is no client, and the nemesis is none whatever it does. Says who became what.
+/// Replaces client names with process numbers, which are needed to pair invocations with completions. Returns a warning
+/// that lists the mapping.
+///
+/// The nemesis is never a client, and neither is an actor that only logs `info` events.
 pub(super) fn number_named_clients(events: &mut [Event]) -> Option<String> {
     let mut numbers: BTreeMap<Arc<str>, u64> = BTreeMap::new();
     let mut names: Vec<Arc<str>> = Vec::new();
@@ -29,7 +31,7 @@ pub(super) fn number_named_clients(events: &mut [Event]) -> Option<String> {
     let mut used_numbers: BTreeSet<u64> = events.iter().filter_map(|event| as_number(&event.process)).collect();
     let mut next_free = 0;
     for name in &names {
-        // a number in quotes is a number
+        // A numeric name keeps its number, unless that number is already in use.
         let parsed_number = name.parse().ok().filter(|number| !used_numbers.contains(number));
         let number = parsed_number.unwrap_or_else(|| {
             while used_numbers.contains(&next_free) {
@@ -69,12 +71,13 @@ fn as_number(process: &Actor) -> Option<u64> {
     }
 }
 
-/// Whether an event of this kind makes `name` a client.
+/// Returns whether an event of this kind shows that `name` is a client.
 pub(super) fn is_client(name: &str, kind: Kind) -> bool {
     kind != Kind::Info && !name.get(..7).is_some_and(|first| first.eq_ignore_ascii_case("nemesis"))
 }
 
-/// Lets operations that each have a process of their own share as few as they can: nobody does two at once.
+/// Maps operations that each have their own process onto as few processes as possible. No process runs two operations
+/// at once.
 pub(super) fn reuse_processes(events: &mut [Event]) {
     let (mut idle_processes, mut open, mut next_process) = (BTreeSet::new(), BTreeMap::new(), 0);
     for event in events {
@@ -88,6 +91,7 @@ pub(super) fn reuse_processes(events: &mut [Event]) {
             process
         } else {
             let Some(process) = open.remove(&original_process) else { continue };
+            // After `info`, the operation may still be running, so its process is never reused.
             if event.kind != Kind::Info {
                 idle_processes.insert(process);
             }
@@ -97,11 +101,13 @@ pub(super) fn reuse_processes(events: &mut [Event]) {
     }
 }
 
-/// Open operations among which the invocation of a completion without a process is looked for.
+/// The maximum number of open operations in a history that has no process field.
 const MAX_OPEN_OPS: usize = 256;
 
-/// Gives every event a process, where none has one: a completion belongs to the oldest open invocation that is most like
-/// it, and an invocation to the lowest process that is free.
+/// Assigns a process to every event in a history that has no process field.
+///
+/// An invocation gets the lowest free process number. A completion is paired with the most similar open invocation, and
+/// the oldest invocation wins a tie.
 pub(super) fn infer_processes(events: &mut [Event]) -> Result<(), String> {
     let mut open: Vec<(u64, usize)> = Vec::new();
     let mut retired_processes = BTreeSet::new();
@@ -143,7 +149,7 @@ pub(super) fn infer_processes(events: &mut [Event]) -> Result<(), String> {
     Ok(())
 }
 
-/// How well a completion fits an invocation: 0 is not at all.
+/// Scores how well a completion matches an invocation, from 0 (no match) to 3 (identical).
 fn match_score(invocation: &Event, completion: &Event) -> u8 {
     if invocation.f != completion.f || invocation.key != completion.key {
         0
@@ -157,7 +163,7 @@ fn match_score(invocation: &Event, completion: &Event) -> u8 {
     }
 }
 
-/// Whether two transactions do the same to the same keys, whatever they saw.
+/// Returns whether two transactions perform the same operations on the same keys, ignoring the values.
 fn have_same_steps(before: &[crate::Value], after: &[crate::Value]) -> bool {
     let step = |value: &crate::Value| value.as_list().map(|step| step.iter().take(2).cloned().collect::<Vec<_>>());
     before.len() == after.len() && before.iter().zip(after).all(|(a, b)| step(a).is_some() && step(a) == step(b))

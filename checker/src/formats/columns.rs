@@ -1,17 +1,17 @@
-//! The names that others give to the fields of an operation and to its outcomes, in tables and in JSON.
+//! Recognizes the names that third-party CSV and JSON files use for an operation's fields and outcomes.
 
 use crate::Kind;
 
-/// What a column or field of others holds.
+/// The meaning of a column or field in a third-party file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Column {
     Index,
     Time,
-    /// When the operation began, where a row is a whole one.
+    /// The start time, in a file with one row per operation.
     Start,
-    /// When it ended.
+    /// The end time, in a file with one row per operation.
     End,
-    /// How long it took, where one of the two is missing.
+    /// The operation's duration, used if the start or end time is missing.
     Duration,
     Process,
     Node,
@@ -19,35 +19,36 @@ pub(super) enum Column {
     F,
     Key,
     Value,
-    /// What was answered, or how it ended.
+    /// The operation's response or outcome.
     Result,
     Error,
-    /// How it ended, in a truth value or a number; see [`Ending`].
+    /// The outcome as a boolean or a status code. See [`Ending`].
     Outcome(OutcomeColumn),
-    /// What holds the key, where keys of several tables or buckets are told apart.
+    /// The table or bucket that contains the key, in a file that has several.
     Store,
-    /// The transaction that a row is a step of.
+    /// The ID of the transaction that the row belongs to.
     Txn,
 }
 
-/// What a column about the end of an operation says where it is true, or which numbers it holds.
+/// The meaning of an outcome column: the outcome that `true` represents, or the kind of code that the column holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum OutcomeColumn {
-    /// It was answered; else it failed, and nobody says whether it had an effect.
+    /// `true` means success. `false` means an error, with an unknown effect.
     Succeeded,
-    /// The same the other way round.
+    /// The inverse of `Succeeded`.
     Failed,
-    /// It took effect, and else it never will.
+    /// `true` means that the operation took effect. `false` means that it never will.
     Committed,
-    /// It had no effect.
+    /// `true` means that the operation had no effect.
     Aborted,
-    /// Nobody knows.
+    /// `true` means that the outcome is unknown.
     TimedOut,
-    /// A status code of HTTP.
+    /// The column holds an HTTP status code.
     Status,
 }
 
-/// Names without spaces and signs, in lower case; the first of each column is the one of our own formats.
+/// The accepted names of each column, in lowercase and without spaces or punctuation. The first name is the canonical
+/// name, as used in netsplit's formats.
 const COLUMN_NAMES: [(Column, &[&str]); 21] = [
     (Column::Index, &["index", "idx", "seq", "sequence", "eventindex"]),
     (Column::Time, &["time", "timestamp", "ts", "datetime", "at", "when", "eventtime"]),
@@ -145,7 +146,7 @@ const COLUMN_NAMES: [(Column, &[&str]); 21] = [
     (Column::Txn, &["txn", "txnid", "tx", "txid", "transaction", "transactionid"]),
 ];
 
-/// How long a unit of time is, as columns of times name it at their end.
+/// The unit suffixes of time columns, each with the power of ten that converts the unit to nanoseconds.
 const TIME_UNITS: [(&str, i32); 13] = [
     ("unixnano", 0),
     ("nanoseconds", 0),
@@ -162,8 +163,9 @@ const TIME_UNITS: [(&str, i32); 13] = [
     ("sec", 9),
 ];
 
-/// The column of that name in any case, with any signs between its words; and of times the power of ten that makes
-/// nanoseconds of its unit, if the name tells it.
+/// Looks up a column by name, ignoring case and punctuation.
+///
+/// If the name of a time column ends in a unit, also returns the power of ten that converts the unit to nanoseconds.
 pub(super) fn parse_column(name: &str) -> Option<(Column, Option<i32>)> {
     let normalized: String = name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
     let lookup = |normalized: &str| {
@@ -178,12 +180,13 @@ pub(super) fn parse_column(name: &str) -> Option<(Column, Option<i32>)> {
     lookup(&normalized).map(|column| (column, None)).or_else(with_unit)
 }
 
-/// What we call a column.
+/// Returns the canonical name of a column.
 pub(super) fn canonical_name(column: Column) -> &'static str {
     COLUMN_NAMES.iter().find(|(candidate, _)| *candidate == column).map_or("", |(_, names)| names[0])
 }
 
-/// What others call the kinds of events. An `error` says not whether there was an effect, so it is none of `fail`.
+/// The names that third-party files use for event types. `error` does not say whether the operation took effect, so it
+/// maps to `info` rather than `fail`.
 const KIND_NAMES: [(Kind, &[&str]); 4] = [
     (Kind::Invoke, &["invoke", "invocation", "invoked", "call", "request", "start", "begin"]),
     (
@@ -206,9 +209,9 @@ const KIND_NAMES: [(Kind, &[&str]); 4] = [
     (Kind::Info, &["info", "unknown", "timeout", "timedout", "indeterminate", "error"]),
 ];
 
-/// The kind of that name in any case.
+/// Looks up an event type by name, ignoring case and punctuation.
 pub(super) fn parse_kind(name: &str) -> Option<Kind> {
-    // nearly all files have our names, and a million of them
+    // Fast path: nearly all files use the standard names, and a file can have millions of events.
     if let Some(standard_kind) = super::native::parse_kind(name) {
         return Some(standard_kind);
     }

@@ -1,8 +1,11 @@
-//! Our table: `index,time,process,node,type,f,key,value,error`, quoted as in RFC 4180.
+//! Reads and writes netsplit's CSV format: `index,time,process,node,type,f,key,value,error`, quoted as in RFC 4180.
 //!
-//! `key` and `value` are compact JSON as in the canonical form, and empty for no value. The other cells are plain text;
-//! an empty one is none. What would be read as something else (an empty name, one that begins with `"`, a process that is
-//! a name of digits) is written as a JSON string. So is text that a terminal, a CI runner or a spreadsheet would act on.
+//! `key` and `value` are compact JSON, as in the canonical format. The other cells are plain text. An empty cell means
+//! no value.
+//!
+//! Ambiguous text is written as a JSON string. This applies to an empty name, a name that starts with `"`, and a
+//! process name that consists of digits. It also applies to text that a terminal, a CI runner or a spreadsheet would
+//! act on.
 
 use std::io::{self, Write};
 
@@ -18,7 +21,7 @@ use super::table::{self, Header};
 use super::{columns, native, times};
 use crate::{Actor, Event, History, Value, escape};
 
-/// The history, what was assumed, and whether the table is one of our own.
+/// Reads a CSV file. Returns the history, the warnings, and whether the file is in netsplit's native format.
 pub(super) fn read(
     input: &mut Input<'_>,
     shared: &mut ReadContext,
@@ -61,7 +64,8 @@ fn read_native(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(Histo
 fn parse_event(record: &Record, shared: &mut ReadContext) -> Result<Event, String> {
     let mut fields = Fields::default();
     let kind = record.cells().nth(FIELDS.iter().position(|field| *field == "type").unwrap_or(0));
-    // as we write it; else somebody has typed or saved the row again, and spaces mean nothing
+    // A type that is not spelled as netsplit writes it means that the row was edited or saved by another program. In
+    // that case, surrounding whitespace is ignored.
     let is_native = kind.and_then(|kind| std::str::from_utf8(kind).ok()).and_then(native::parse_kind).is_some();
     for (name, bytes) in FIELDS.into_iter().zip(record.cells()) {
         let text =
@@ -78,7 +82,7 @@ fn parse_event(record: &Record, shared: &mut ReadContext) -> Result<Event, Strin
             _ if is_json => match parse_json_cell(text, shared) {
                 Ok(number @ Value::Number(_)) if matches!(name, "index" | "time") => normalize_integer(number),
                 Ok(value) => value,
-                // people write text as it is, and spreadsheets write truth values in capitals
+                // Hand-written text has no quotes, and spreadsheets write booleans in uppercase.
                 Err(_) if !text.starts_with('"') => table::parse_cell(text, shared)?,
                 Err(error) => return Err(format!("`{name}`: {}", error.reason)),
             },
@@ -95,7 +99,7 @@ fn parse_event(record: &Record, shared: &mut ReadContext) -> Result<Event, Strin
     fields.into_event(shared)
 }
 
-/// A whole number, where a spreadsheet wrote one with a point or an exponent.
+/// Converts an integer that a spreadsheet wrote with a decimal point or an exponent back to an integer.
 fn normalize_integer(number: Value) -> Value {
     let Value::Number(text) = &number else { return number };
     times::parse_integer(text).and_then(|n| i64::try_from(n).ok()).map_or(number, Value::Int)

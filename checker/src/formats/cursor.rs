@@ -1,4 +1,4 @@
-//! A place in the text of one record, with the bounds that every parser of values keeps.
+//! A cursor over the text of one record. The cursor enforces the memory and nesting limits for all value parsers.
 
 use std::hash::BuildHasher;
 use std::mem::size_of;
@@ -11,28 +11,28 @@ use super::{FormatError, Limits};
 use crate::Value;
 use crate::hash::BuildWordHasher;
 
-/// What the records of one file share: the bounds, what was spent of them, and repeated strings.
+/// The state shared by all records of a file: the limits, the memory used so far, and the interned values.
 pub(super) struct ReadContext {
     limits: Limits,
     used_bytes: u64,
     interned_strings: Vec<Option<Arc<str>>>,
-    /// Slots for repeated short lists: the steps of transactions, which are written when they are asked for and answered.
+    /// Interned transaction steps. Each step usually appears twice, in the invocation and in the completion.
     interned_lists: Vec<Option<Arc<[Value]>>>,
-    /// How each short text was first written in EDN.
+    /// The EDN type with which each short string first appeared.
     first_text_kinds: HashMap<Arc<str>, EdnTextKind, BuildWordHasher>,
-    /// Index of the first operation that is marked as final.
+    /// The index of the first operation that is marked as final.
     pub(super) final_from: Option<u64>,
-    /// Whether the events were put in the order of their times.
+    /// Whether the events were sorted by timestamp.
     pub(super) sorted_by_time: bool,
-    /// Columns and fields that mean nothing to us.
+    /// The unrecognized columns and fields that were ignored.
     pub(super) ignored_fields: IgnoredFields,
-    /// Whether the order of events of different processes means anything.
+    /// Whether the order of events from different processes reflects real time.
     pub(super) has_real_time_order: bool,
     /// Whether the strict format rejected a field, either for its name or for the type of its value.
     pub(super) has_rejected_field: bool,
 }
 
-/// What a text is in EDN, where `:b`, `"b"` and `b` are three values.
+/// The type of a textual value in EDN, where `:b`, `"b"` and `b` are three different values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EdnTextKind {
     Keyword,
@@ -40,11 +40,11 @@ pub(super) enum EdnTextKind {
     Symbol,
 }
 
-/// Slots for repeated strings. A newer string takes the slot of an older one, so the table can't grow.
+/// The number of slots in each interning table. A new entry evicts the entry in its slot, so the tables cannot grow.
 const INTERN_SLOTS: usize = 4096;
-/// Longer strings are seldom repeated.
+/// The maximum length of an interned string. Longer strings are rarely repeated.
 const MAX_INTERNED_BYTES: usize = 64;
-/// What the allocator and the counters of an `Arc` add to a string or sequence.
+/// The overhead that the allocator and the reference counts of an `Arc` add to a string or list.
 const ALLOCATION_OVERHEAD_BYTES: usize = 32;
 
 impl ReadContext {
@@ -63,12 +63,12 @@ impl ReadContext {
         }
     }
 
-    /// The string, shared with its former occurrences.
+    /// Returns `text` as an `Arc`, reusing the allocation of an earlier occurrence if possible.
     pub(super) fn intern(&mut self, text: &str) -> Arc<str> {
         if text.len() > MAX_INTERNED_BYTES {
             return text.into();
         }
-        // without a random seed, so that reading is the same in every process
+        // The hasher has no random seed, so that parsing is deterministic across processes.
         let hash = BuildWordHasher::default().hash_one(text);
         let slot = &mut self.interned_strings[usize::try_from(hash >> 32).unwrap_or(0) % INTERN_SLOTS];
         match slot {
@@ -85,7 +85,7 @@ impl ReadContext {
         &mut self.interned_lists[usize::try_from(hash >> 32).unwrap_or(0) % INTERN_SLOTS]
     }
 
-    /// The list, if it was kept, and what its items had cost.
+    /// Returns the interned list that equals `items`, if any, and refunds the memory that was charged for `items`.
     fn lookup_list(&mut self, items: &[Value]) -> Option<Arc<[Value]>> {
         let cached = self.list_slot(items).clone().filter(|cached| **cached == *items)?;
         self.used_bytes = self.used_bytes.saturating_sub(size_of_val(items) as u64);
@@ -96,7 +96,7 @@ impl ReadContext {
         *self.list_slot(list) = Some(Arc::clone(list));
     }
 
-    /// Notes that `bytes` more are kept; an `Err` past the bound.
+    /// Charges `bytes` against the memory limit. Returns an error if the limit is exceeded.
     pub(super) fn charge_memory(&mut self, bytes: usize) -> Result<(), String> {
         self.used_bytes = self.used_bytes.saturating_add(u64::try_from(bytes).unwrap_or(u64::MAX));
         if self.used_bytes <= self.limits.memory_bytes {
@@ -108,7 +108,8 @@ impl ReadContext {
         Err(format!("the history exceeds the memory limit of {limit} bytes; {hint}"))
     }
 
-    /// What was spent so far, to give back with [`ReadContext::restore_memory_used`] what is not kept.
+    /// Returns the number of bytes charged so far. Pass it to [`ReadContext::restore_memory_used`] to refund values
+    /// that were parsed and then discarded.
     pub(super) fn memory_used(&self) -> u64 {
         self.used_bytes
     }
@@ -118,20 +119,20 @@ impl ReadContext {
     }
 }
 
-/// What is wrong, and where in the record.
+/// A parse error and its byte offset in the record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct ParseError {
     pub(super) offset: usize,
     pub(super) reason: String,
 }
 
-/// A place in the text of a record.
+/// A position in the text of a record.
 pub(super) struct Cursor<'t, 's> {
     pub(super) text: &'t str,
     pub(super) offset: usize,
-    /// Whether `{"$map": …}` and `{"$number": …}` mean what our own formats mean by them.
+    /// Whether `{"$map": …}` and `{"$number": …}` are decoded as escapes, as in netsplit's native formats.
     pub(super) decode_escapes: bool,
-    /// Whether what comes is what an operation was given or answered, no name of ours.
+    /// Whether the next value is user data (an argument or a result) rather than a name that the format defines.
     pub(super) is_data: bool,
     pub(super) shared: &'s mut ReadContext,
     depth: usize,
@@ -147,13 +148,14 @@ impl<'t, 's> Cursor<'t, 's> {
         self.text.as_bytes().get(self.offset).copied()
     }
 
-    /// The bytes not yet taken.
+    /// Returns the bytes that have not been consumed yet.
     #[inline]
     pub(super) fn rest(&self) -> &'t [u8] {
         &self.text.as_bytes()[self.offset..]
     }
 
-    /// Takes bytes while `predicate` holds. It may hold only of whole characters: ASCII ones, or all bytes above.
+    /// Consumes bytes while `predicate` returns `true`. The predicate must not split a character, so it must accept
+    /// either all non-ASCII bytes or none.
     #[inline]
     pub(super) fn take_while(&mut self, predicate: impl Fn(u8) -> bool) -> &'t str {
         let rest = self.rest();
@@ -162,10 +164,13 @@ impl<'t, 's> Cursor<'t, 's> {
         &self.text[self.offset - len..self.offset]
     }
 
-    /// Takes a whole number of a few digits, as almost all are written, if no byte follows that could belong to it.
+    /// Consumes a short decimal integer. This is the fast path for almost all numbers.
+    ///
+    /// Returns `None` without advancing if the integer is too long, has a leading zero, or is followed by a byte that
+    /// `continues_token` accepts.
     #[inline]
     pub(super) fn take_simple_int(&mut self, continues_token: impl Fn(u8) -> bool) -> Option<i64> {
-        /// More might not fit.
+        /// A number with more digits might overflow an `i64`.
         const MAX_DIGITS: usize = 18;
         let rest = self.rest();
         let digits_start = usize::from(rest.first() == Some(&b'-'));
@@ -194,7 +199,7 @@ impl<'t, 's> Cursor<'t, 's> {
         Err(ParseError { offset: self.offset, reason: reason.into() })
     }
 
-    /// What comes next, as an error shows it.
+    /// Describes the next character for an error message.
     pub(super) fn describe_next(&self) -> String {
         match self.text[self.offset..].chars().next() {
             Some(c) => format!("`{}`", c.escape_debug()),
@@ -202,7 +207,7 @@ impl<'t, 's> Cursor<'t, 's> {
         }
     }
 
-    /// Enters a bracket that was just taken.
+    /// Increases the nesting depth after an opening bracket. Fails if the depth limit is exceeded.
     pub(super) fn enter_nested(&mut self) -> Result<(), ParseError> {
         self.depth += 1;
         if self.depth > self.shared.limits.depth {
@@ -227,8 +232,11 @@ impl<'t, 's> Cursor<'t, 's> {
         Ok(Value::Text(self.shared.intern(text)))
     }
 
-    /// Text of EDN. What a file writes first is the text itself, as initial values and other formats have it: hardly any
-    /// history mixes the spellings. In one that does, another spelling is another value, named as it is written.
+    /// Builds the value for an EDN keyword, string or symbol.
+    ///
+    /// The first form in which a text appears maps to the bare text, which matches initial values and other formats.
+    /// Few histories mix forms. In those that do, each other form becomes a distinct value that keeps its EDN
+    /// punctuation.
     pub(super) fn edn_text_value(&mut self, text: &str, text_kind: EdnTextKind) -> Result<Value, ParseError> {
         if !self.is_data || text.len() > MAX_INTERNED_BYTES {
             return self.text_value(text);
@@ -248,7 +256,7 @@ impl<'t, 's> Cursor<'t, 's> {
         }
     }
 
-    /// A list, whose items were spent.
+    /// Builds a list value. The caller must already have charged the memory for the items.
     pub(super) fn list_value(&mut self, items: Vec<Value>) -> Result<Value, ParseError> {
         let is_step = matches!(&items[..], [Value::Text(_), _, value] if value.as_list().is_none());
         if is_step && let Some(cached) = self.shared.lookup_list(&items) {
@@ -262,17 +270,17 @@ impl<'t, 's> Cursor<'t, 's> {
         Ok(Value::List(list))
     }
 
-    /// Notes one more value in a sequence.
+    /// Charges the memory for one list item.
     pub(super) fn charge_list_item(&mut self) -> Result<(), ParseError> {
         self.charge_memory(size_of::<Value>())
     }
 
-    /// Notes one more entry of a map, whose nodes are not full.
+    /// Charges the memory for one map entry, with an allowance for partly filled B-tree nodes.
     pub(super) fn charge_map_entry(&mut self) -> Result<(), ParseError> {
         self.charge_memory(3 * size_of::<Value>())
     }
 
-    /// A map, whose keys must differ.
+    /// Builds a map value. Fails if a key appears twice.
     pub(super) fn map_value(&mut self, entries: Vec<(Value, Value)>) -> Result<Value, ParseError> {
         self.charge_memory(ALLOCATION_OVERHEAD_BYTES)?;
         let mut map = std::collections::BTreeMap::new();
@@ -286,13 +294,13 @@ impl<'t, 's> Cursor<'t, 's> {
     }
 }
 
-/// The number that eight digits are, all at once.
+/// Parses eight ASCII digits at once with word arithmetic (SWAR). Returns `None` if any byte is not a digit.
 #[inline]
 fn parse_eight_digits(bytes: &[u8]) -> Option<i64> {
     const ZEROS: u64 = 0x3030_3030_3030_3030;
     const HIGH_BITS: u64 = 0x8080_8080_8080_8080;
     let digits = u64::from_le_bytes(bytes.try_into().ok()?) ^ ZEROS;
-    // what is more than 9 comes into the highest bit of its byte
+    // Adding 0x76 sets the high bit of any byte that is greater than 9.
     if (digits.wrapping_add(0x7676_7676_7676_7676) | digits) & HIGH_BITS != 0 {
         return None;
     }
@@ -301,7 +309,7 @@ fn parse_eight_digits(bytes: &[u8]) -> Option<i64> {
     Some((fours.wrapping_mul(10_000).wrapping_add(fours >> 32) & 0xffff_ffff).cast_signed())
 }
 
-/// The record as text.
+/// Decodes a record that starts at `line` as UTF-8.
 pub(super) fn decode_utf8(record: &[u8], line: u64) -> Result<&str, FormatError> {
     std::str::from_utf8(record).map_err(|error| {
         let reason = format!("invalid UTF-8 at byte {} of the record", error.valid_up_to());
@@ -309,7 +317,7 @@ pub(super) fn decode_utf8(record: &[u8], line: u64) -> Result<&str, FormatError>
     })
 }
 
-/// The error in a record that begins at `line`.
+/// Converts a parse error in a record that starts at `line` to an error with a line number.
 pub(super) fn to_format_error(error: ParseError, text: &str, line: u64) -> FormatError {
     let before = &text.as_bytes()[..error.offset.min(text.len())];
     FormatError { line: line + count_newlines(before), reason: error.reason }

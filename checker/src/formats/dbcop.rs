@@ -1,5 +1,7 @@
-//! The histories of dbcop (Biswas & Enea, OOPSLA 2019): an object whose `data` holds sessions of transactions of reads and
-//! writes, without any real time, in the two shapes that its versions wrote.
+//! Parses dbcop histories (Biswas & Enea, OOPSLA 2019).
+//!
+//! The file is an object whose `data` field holds sessions. A session is a list of transactions, and a transaction is a
+//! list of reads and writes. There are no timestamps. Both layouts that dbcop's versions have written are supported.
 
 use super::FormatError;
 use super::cursor::{Cursor, ReadContext, decode_utf8, to_format_error};
@@ -9,10 +11,10 @@ use super::json_value::parse_single_value;
 use super::transactions::{MICRO_OP_BYTES, MicroOp, Transaction, assume_initial_zero, build_history};
 use crate::{History, Value};
 
-/// Under this name the sessions stand in the file's object.
+/// The name of the top-level field that holds the sessions.
 const SESSIONS_FIELD: &str = "data";
 
-/// Whether a file that begins with `prefix` is one.
+/// Returns whether a file that starts with `prefix` is a dbcop history.
 pub(super) fn is_dbcop_history(prefix: &str) -> bool {
     let without_whitespace: String = prefix.chars().filter(|c| !c.is_whitespace()).take(1 << 12).collect();
     let holds_sessions =
@@ -29,7 +31,7 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
         find_array(input, &[SESSIONS_FIELD])?;
     }
     let mut form = Vec::new();
-    // inside the array of sessions or, one deeper, of a session's transactions
+    // The parser is either in the outer array of sessions or in one session's array of transactions.
     let mut in_session = false;
     loop {
         let line = input.line;
@@ -82,7 +84,8 @@ fn transaction_from_value(value: &Value) -> Option<Transaction> {
     })
 }
 
-/// A read or a write, or nothing if it did not succeed.
+/// Converts a dbcop event to a single read or write, or to an empty list if it did not succeed. Returns `None` if the
+/// event is malformed.
 fn event_to_micro_ops(event: &Value) -> Option<Vec<MicroOp>> {
     let fields = event.as_map()?;
     let field = |fields: &std::collections::BTreeMap<Value, Value>, name: &str| fields.get(&Value::from(name)).cloned();

@@ -2,7 +2,7 @@
 
 use crate::Value;
 
-/// The decimal number `text` times ten to the `power`, without what is behind the point then.
+/// Parses the decimal number `text`, multiplies it by 10^`power`, and truncates the result to an integer.
 pub(super) fn parse_decimal(text: &str, power: i32) -> Option<i128> {
     let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
     let (integer_part, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
@@ -13,7 +13,7 @@ pub(super) fn parse_decimal(text: &str, power: i32) -> Option<i128> {
     if shift < 0 { Some(digits / factor.unwrap_or(i128::MAX)) } else { digits.checked_mul(factor?) }
 }
 
-/// The text of a number, whichever way the cell holds it.
+/// Returns the value as decimal text if it is a number or a numeric string.
 pub(super) fn numeric_text(value: &Value) -> Option<String> {
     let text = match value {
         Value::Int(n) => n.to_string(),

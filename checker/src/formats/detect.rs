@@ -1,4 +1,4 @@
-//! Which format a file is in, by its first bytes.
+//! Detects the format of a history file from its first bytes.
 
 use super::cursor::ReadContext;
 use super::json_scan::{HISTORY_FIELD_NAMES, top_level_fields};
@@ -6,8 +6,8 @@ use super::table::Header;
 use super::{Format, Limits, dbcop, jepsen_log, jsonl, logfmt, other_files};
 use crate::excerpt::truncate_for_display;
 
-/// The format of a file that begins with `prefix`, unpacked: some kilobytes are enough. None if it is empty or like
-/// none.
+/// Detects the format of a file from its first bytes, after decompression. A few kilobytes are enough. Returns `None`
+/// if the file is empty or the format is not recognized.
 pub fn detect(prefix: &[u8]) -> Option<Format> {
     let prefix = prefix.strip_prefix(b"\xef\xbb\xbf").unwrap_or(prefix);
     let text = String::from_utf8_lossy(prefix);
@@ -22,12 +22,12 @@ pub fn detect(prefix: &[u8]) -> Option<Format> {
     }
     let is_logfmt = || uncommented.lines().next().is_some_and(logfmt::is_operation_line);
     match (chars.next(), chars.next()) {
-        // a time in brackets before names and values
+        // A logfmt line that starts with a timestamp in brackets.
         (Some('['), Some('0'..='9')) if is_logfmt() => Some(Format::Ndjson),
         (Some('{'), Some('"')) if !has_comments => Some(detect_json_object_format(uncommented)),
         (Some('['), Some('{')) if chars.next() == Some('"') && !has_comments => Some(Format::Json),
         (Some('['), Some(']')) if !has_comments => Some(Format::Json),
-        // a note above a table
+        // A comment line above a CSV header.
         (Some('#'), _) if Header::detect(&text).is_some() => Some(Format::Csv),
         (Some('#'), _) if uncommented.starts_with("# ") => None,
         (Some('{' | '[' | '(' | '#'), _) => Some(Format::Edn),
@@ -36,7 +36,8 @@ pub fn detect(prefix: &[u8]) -> Option<Format> {
     }
 }
 
-/// What follows lines that are notes to JSON, if it begins with some: `// …` and the fence of a quotation.
+/// Returns the text after any leading `//` comments and Markdown code fences, or `None` if the text starts with
+/// neither.
 fn strip_json_preamble(text: &str) -> Option<&str> {
     let mut rest = text.trim_start();
     while rest.starts_with("//") || rest.starts_with("```") {
@@ -45,7 +46,7 @@ fn strip_json_preamble(text: &str) -> Option<&str> {
     (rest.len() < text.trim_start().len()).then_some(rest)
 }
 
-/// Why a file that begins with `prefix` is in no format.
+/// Returns the error message for a file that starts with `prefix` and has no recognized format.
 pub(super) fn unknown_format_message(prefix: &[u8]) -> String {
     if let Some(message) = other_files::describe_non_history(prefix) {
         return message;
@@ -60,7 +61,7 @@ pub(super) fn unknown_format_message(prefix: &[u8]) -> String {
     )
 }
 
-/// What follows EDN's comments.
+/// Returns the text after any leading EDN comments.
 fn strip_edn_comments(text: &str) -> &str {
     let mut rest = text.trim_start();
     while rest.starts_with(';') {
@@ -69,7 +70,8 @@ fn strip_edn_comments(text: &str) -> &str {
     rest
 }
 
-/// Objects are our own if the first is one that we could have written.
+/// Detects the format of a file that starts with a JSON object. The format is JSONL if the first line is a valid native
+/// event.
 fn detect_json_object_format(text: &str) -> Format {
     let line = text.lines().next().unwrap_or_default();
     if jsonl::is_event(line, &mut ReadContext::new(Limits::default())) {

@@ -1,11 +1,12 @@
-//! How long operations took, where a row has that in place of when they began or ended.
+//! Derives an operation's start or end time from its duration, for rows that have only one of the two times.
 
 use super::decimal::{numeric_text, parse_decimal};
 use super::times::TimestampParser;
 use crate::Value;
 use crate::excerpt::describe_value;
 
-/// Units as people and Go write them behind a number, with their length as a power of ten and a factor.
+/// The unit suffixes used in hand-written durations and by Go. Each entry has a power of ten and a factor that together
+/// convert the unit to nanoseconds.
 const DURATION_UNITS: [(&str, i32, i128); 12] = [
     ("ns", 0, 1),
     ("us", 3, 1),
@@ -21,16 +22,17 @@ const DURATION_UNITS: [(&str, i32, i128); 12] = [
     ("hours", 9, 3600),
 ];
 
-/// The column of durations, as the file names it and its unit.
+/// The name and unit of the file's duration column.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DurationColumn {
     pub(super) name: String,
     pub(super) unit: Option<i32>,
-    /// Whether its unit had to be taken from that of the times.
+    /// Whether the durations were assumed to have the same unit as the timestamps.
     pub(super) is_unit_inferred: bool,
 }
 
-/// Nanoseconds of `3.2ms`, `800 µs` or Go's `1m2.5s`, and of Python's `0:00:00.003200`.
+/// Parses a duration into nanoseconds. Accepts forms such as `3.2ms`, `800 µs`, Go's `1m2.5s` and Python's
+/// `0:00:00.003200`.
 pub(super) fn parse_duration_ns(text: &str) -> Option<i128> {
     let mut rest = text.trim();
     if let Some((hours, minutes, seconds)) = split_hms(rest) {
@@ -57,7 +59,8 @@ fn split_hms(text: &str) -> Option<(&str, &str, &str)> {
 }
 
 impl DurationColumn {
-    /// What has passed since `known_time` or until then: nanoseconds, or a number in the unit of the file's times.
+    /// Converts the duration `duration` to an offset from the timestamp `known_time`. The offset is either in
+    /// nanoseconds, with an `ns` suffix, or a bare number in the unit of the file's timestamps.
     pub(super) fn duration_to_offset(
         &mut self,
         clock: &mut TimestampParser,
@@ -115,7 +118,8 @@ mod tests {
         assert_eq!(["1e28:00:00", "0:1e28:00", "4e25:0:1e29"].map(parse_duration_ns), [None; 3]);
     }
 
-    /// The times of the two operations of a table, in nanoseconds from the first on, or the reason.
+    /// Reads a CSV file with two operations. Asserts either the event times, in nanoseconds since the first event, or a
+    /// substring of the error.
     fn assert_event_times(header: &str, rows: [&str; 2], expected: Result<[u128; 4], &str>) {
         let text = format!("{header},f,value\n{},write,1\n{},read,1\n", rows[0], rows[1]);
         let relative_times = |read: crate::formats::Imported| {

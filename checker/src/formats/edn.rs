@@ -1,4 +1,7 @@
-//! Jepsen's maps: a stream of them, one vector or one list; read one by one, wherever lines end.
+//! Reads and writes Jepsen's EDN histories.
+//!
+//! A history is a sequence of maps, optionally wrapped in a vector or list. The maps are parsed one at a time,
+//! regardless of line breaks.
 
 use std::io::{self, Write};
 
@@ -62,14 +65,15 @@ fn finish_at_eof(
 
 const HISTORY_KEYWORD: &str = ":history";
 
-/// Whether a file that begins with `prefix` is a map that holds its history, as a test does, and no operation.
+/// Returns whether the file starts with a map that has a `:history` field, such as a Jepsen test map, rather than with
+/// an operation.
 fn starts_with_test_map(prefix: &str) -> bool {
     let is_map = prefix.trim_start_matches('\u{feff}').trim_start().starts_with('{');
     let before = prefix.split_once(HISTORY_KEYWORD).map(|(before, rest)| (before, rest.trim_start()));
     is_map && before.is_some_and(|(before, rest)| !before.contains(":type") && rest.starts_with(['[', '(']))
 }
 
-/// Takes everything up to the bracket that opens the history.
+/// Consumes the input up to the bracket that opens the history.
 fn skip_to_history(input: &mut Input<'_>) -> Result<(), FormatError> {
     let mut matched_len = 0;
     while let Some(byte) = input.next_token(Syntax::Edn)? {
@@ -84,7 +88,7 @@ fn skip_to_history(input: &mut Input<'_>) -> Result<(), FormatError> {
     Ok(())
 }
 
-/// The fields of the operation in `text`; none if it is a discarded form.
+/// Parses the fields of the operation in `text`. Returns `None` for a discarded form (`#_`).
 fn parse_fields(text: &str, shared: &mut ReadContext) -> Result<Option<Fields>, ParseError> {
     let mut cursor = Cursor::new(text, shared);
     skip_whitespace(&mut cursor)?;
@@ -92,7 +96,7 @@ fn parse_fields(text: &str, shared: &mut ReadContext) -> Result<Option<Fields>, 
         return Ok(None);
     }
     if cursor.peek() == Some(b'#') {
-        // a record such as #jepsen.history.Op{…} is its map
+        // Skip the tag of a record such as `#jepsen.history.Op{…}`, and parse its map.
         cursor.take_while(|byte| !matches!(byte, b'{' | b'"' | b'[' | b'('));
     }
     let mut fields = Fields::default();

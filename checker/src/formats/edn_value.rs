@@ -1,8 +1,10 @@
-//! EDN values (edn-format.org): as much as Jepsen, Knossos and Elle print.
+//! Parses and writes the subset of EDN (edn-format.org) that Jepsen, Knossos and Elle print.
 //!
-//! Keywords, symbols, strings and characters become [`Value::Text`], lists and sets [`Value::List`], those of sets
-//! in ascending order. A tag is dropped
-//! (`#jepsen.history.Op{…}` is its map), but for our own `#netsplit/number "…"`, which holds a number that EDN can't say.
+//! Keywords, symbols, strings and characters become [`Value::Text`]. Lists and sets become [`Value::List`], and sets
+//! are sorted in ascending order.
+//!
+//! Tags are dropped, so `#jepsen.history.Op{…}` is parsed as a map. The exception is `#netsplit/number "…"`, which
+//! holds a number that EDN cannot represent.
 
 use std::borrow::Cow;
 use std::io::{self, Write};
@@ -14,7 +16,7 @@ use crate::excerpt::truncate_for_display;
 
 const NUMBER_TAG: &str = "netsplit/number";
 
-/// Takes what means nothing: white space, commas, comments and discarded forms.
+/// Skips whitespace, commas, comments and discarded forms.
 pub(super) fn skip_whitespace(cursor: &mut Cursor<'_, '_>) -> Result<(), ParseError> {
     loop {
         cursor.take_while(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n' | b',' | 0x0c));
@@ -33,7 +35,7 @@ pub(super) fn skip_whitespace(cursor: &mut Cursor<'_, '_>) -> Result<(), ParseEr
     }
 }
 
-/// The next value.
+/// Parses the next value.
 pub(super) fn parse_value(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     skip_whitespace(cursor)?;
     match cursor.peek() {
@@ -82,7 +84,7 @@ fn parse_map(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     cursor.map_value(entries)
 }
 
-/// Takes the entries of a map, calling `on_entry` with each key when its value is next.
+/// Parses a map. Calls `on_entry` with each key, and `on_entry` must consume the corresponding value.
 pub(super) fn for_each_entry<'t, 's>(
     cursor: &mut Cursor<'t, 's>,
     mut on_entry: impl FnMut(&mut Cursor<'t, 's>, Value) -> Result<(), ParseError>,
@@ -97,7 +99,7 @@ pub(super) fn for_each_entry<'t, 's>(
         if cursor.peek() == Some(b'}') {
             break;
         }
-        // names of fields, which are written either way
+        // Map keys are field names, so a keyword and a string with the same text are the same key.
         let is_data = std::mem::replace(&mut cursor.is_data, false);
         let key = parse_value(cursor)?;
         cursor.is_data = is_data;
@@ -108,12 +110,12 @@ pub(super) fn for_each_entry<'t, 's>(
     Ok(())
 }
 
-/// What begins with `#`: a set, a symbolic number, a regular expression or a tagged value.
+/// Parses a form that starts with `#`: a set, a symbolic number, a regular expression or a tagged value.
 fn parse_dispatch(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     let start = cursor.offset;
     cursor.offset += 1;
     match cursor.peek() {
-        // two that are written in another order are one set
+        // Sort the elements, so that equal sets compare equal regardless of their written order.
         Some(b'{') => parse_list(cursor, b'}').map(|set| match set {
             Value::List(elements) => {
                 let mut elements = elements.to_vec();
@@ -134,7 +136,7 @@ fn parse_dispatch(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
             if tag.is_empty() {
                 return cursor.fail(format!("expected a tag after `#`, found {}", cursor.describe_next()));
             }
-            // tags nest without brackets
+            // Tags can nest without brackets, so they count toward the depth limit.
             cursor.enter_nested()?;
             let value = parse_value(cursor)?;
             cursor.leave_nested();
@@ -207,12 +209,13 @@ fn parse_atom(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     }
 }
 
-/// Text, which names a step of a transaction in any spelling.
+/// Builds a text value. The name of a transaction step is the same value whether it is a keyword, a string or a symbol.
 fn text_value(cursor: &mut Cursor<'_, '_>, text: &str, text_kind: EdnTextKind) -> Result<Value, ParseError> {
     if MICRO_OP_NAMES.contains(&text) { cursor.text_value(text) } else { cursor.edn_text_value(text, text_kind) }
 }
 
-/// A number that fits, or else its text.
+/// Parses a number. Returns `Ok` for an integer that fits in an `i64`, `Err` with the text for any other number, and
+/// `None` if the token is not a number.
 fn parse_number(token: &str) -> Option<Result<i64, &str>> {
     let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let is_integer = |text: &str| is_digits(text.strip_prefix(['+', '-']).unwrap_or(text));
@@ -237,7 +240,7 @@ fn parse_number(token: &str) -> Option<Result<i64, &str>> {
     is_valid.then_some(Err(decimal))
 }
 
-/// The string that begins here.
+/// Parses the string at the cursor.
 fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, ParseError> {
     cursor.offset += 1;
     let mut text = Cow::Borrowed("");
@@ -277,7 +280,7 @@ fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, ParseEr
     }
 }
 
-/// Writes a string.
+/// Writes `text` as a quoted and escaped EDN string.
 pub(super) fn write_string(out: &mut impl Write, text: &str) -> io::Result<()> {
     out.write_all(b"\"")?;
     let mut rest = text;
@@ -294,7 +297,7 @@ pub(super) fn write_string(out: &mut impl Write, text: &str) -> io::Result<()> {
     out.write_all(b"\"")
 }
 
-/// Writes a name as a keyword, where that reads back as the same text; else as a string.
+/// Writes `name` as a keyword if the keyword parses back to the same text, and as a string otherwise.
 pub(super) fn write_name(out: &mut impl Write, name: &str) -> io::Result<()> {
     let is_keyword_byte = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'?' | b'.');
     if name.starts_with(|first: char| first.is_ascii_alphabetic()) && name.bytes().all(is_keyword_byte) {
@@ -304,11 +307,13 @@ pub(super) fn write_name(out: &mut impl Write, name: &str) -> io::Result<()> {
     }
 }
 
-/// The first words of the steps of transactions, which Elle wants as keywords.
+/// The names of transaction steps, which Elle expects as keywords.
 const MICRO_OP_NAMES: [&str; 7] = ["append", "r", "w", "read", "write", "send", "poll"];
 
-/// Writes `value`. Text is a string, but for names of fields and of steps of transactions, which Jepsen's checkers
-/// want as keywords; all read back alike.
+/// Writes `value` as EDN.
+///
+/// Text is written as a string, except for field names and transaction step names, which Jepsen's checkers expect as
+/// keywords. Both forms parse back to the same value.
 pub(super) fn write(out: &mut impl Write, value: &Value) -> io::Result<()> {
     match value {
         Value::Nil => out.write_all(b"nil"),
@@ -347,7 +352,7 @@ pub(super) fn write(out: &mut impl Write, value: &Value) -> io::Result<()> {
 
 fn write_number(out: &mut impl Write, text: &str) -> io::Result<()> {
     let round_trips = parse_number(text) == Some(Err(text)) || ["##Inf", "##-Inf", "##NaN"].contains(&text);
-    // `number` is asked only about what begins like one
+    // The parser only treats a token as a number if the token starts like a number.
     if round_trips && !text.starts_with('/') {
         return out.write_all(text.as_bytes());
     }

@@ -2,7 +2,7 @@
 
 use crate::Value;
 
-/// The fields of one operation that mean something to us.
+/// The recognized fields of a third-party operation.
 #[derive(Default)]
 pub(super) struct Fields {
     pub(super) kind: Value,
@@ -14,14 +14,15 @@ pub(super) struct Fields {
     pub(super) error: Value,
     pub(super) time: Value,
     pub(super) index: Value,
-    /// Whether Maelstrom marks it as an operation of the last phase.
+    /// Whether Maelstrom marked the operation as part of the final phase.
     pub(super) is_final: Value,
-    /// What Jepsen notes of a consumer of logs: maps whose `keys` were given to it or taken from it meanwhile.
+    /// Jepsen's `rebalance-log` for a log consumer: a list of maps whose `keys` were assigned to or revoked from the
+    /// consumer during the operation.
     pub(super) rebalances: Value,
 }
 
 impl Fields {
-    /// The field of that name; the others (`exception`, `latency`, …) are decoration.
+    /// Returns the field with the given name, or `None` for metadata such as `exception` and `latency`.
     pub(super) fn field_mut(&mut self, name: &str) -> Option<&mut Value> {
         match name {
             "type" => Some(&mut self.kind),

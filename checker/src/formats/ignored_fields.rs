@@ -1,13 +1,13 @@
-//! The columns and fields that mean nothing to us: nobody should believe that they were looked at.
+//! Tracks the unrecognized columns and fields of a file, so that a warning can say that they were not checked.
 
 use crate::excerpt::truncate_for_display;
 
-/// At most so many names are listed; the rest are counted.
+/// The maximum number of names that the warning lists. The rest are only counted.
 const MAX_LISTED_NAMES: usize = 6;
-/// A file with more has names for data.
+/// The maximum number of names that are tracked. A file with more names probably uses field names as data.
 const MAX_TRACKED_NAMES: usize = 64;
 
-/// What Jepsen notes besides an operation, of which no checker asks.
+/// Metadata fields that Jepsen adds to operations. No checker uses them, so they are ignored without a warning.
 const JEPSEN_METADATA_FIELDS: [&str; 10] = [
     "exception",
     "clock-offsets",
@@ -21,28 +21,28 @@ const JEPSEN_METADATA_FIELDS: [&str; 10] = [
     "completion-time",
 ];
 
-/// Their names, each once, in the order of the file.
+/// The distinct names of the ignored columns and fields, in order of appearance.
 #[derive(Debug, Default)]
 pub(super) struct IgnoredFields {
     names: Vec<Box<str>>,
 }
 
 impl IgnoredFields {
-    /// Notes that a column or field is not looked at.
+    /// Records that a column or field was ignored.
     pub(super) fn record(&mut self, name: &str) {
         if self.names.len() < MAX_TRACKED_NAMES && self.names.iter().all(|recorded_name| **recorded_name != *name) {
             self.names.push(name.into());
         }
     }
 
-    /// The same of a field of Jepsen's maps.
+    /// Records that a field of a Jepsen operation was ignored, unless it is standard metadata.
     pub(super) fn record_jepsen_field(&mut self, name: &str) {
         if !JEPSEN_METADATA_FIELDS.contains(&name) {
             self.record(name);
         }
     }
 
-    /// What a reader should know.
+    /// Returns a warning that lists the ignored names, or `None` if there are none.
     pub(super) fn warning(&self) -> Option<String> {
         let listed_names = self
             .names

@@ -1,7 +1,7 @@
-//! Independent objects in one history, as `jepsen.independent` writes them: every value is a tuple `[key value]`.
+//! Splits out the keys of a `jepsen.independent` history, in which every value is a `[key value]` tuple.
 //!
-//! A tuple prints as a plain vector, so that a compare-and-set `[old new]` and a tuple `[k v]` look alike: the caller
-//! must know which it has.
+//! A tuple is printed as a plain vector, so it looks the same as the `[old new]` argument of a compare-and-set. The
+//! caller must know which of the two the history contains.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +9,11 @@ use std::collections::BTreeMap;
 pub use crate::compat::in_formats_independent::*;
 use crate::{Actor, Event, History, Kind, Value};
 
-/// Moves the key of every tuple of a client into [`Event::key`].
+/// Moves the key of every client event's tuple into [`Event::key`].
 ///
-/// A completion that is no tuple of its invocation's key (a failure that shows nothing, a bare read) keeps its value and
-/// gets the invocation's key. An invocation without a tuple is left as it is, and so is its completion.
+/// If a completion is not a tuple with its invocation's key, it keeps its value and inherits the invocation's key.
+/// Examples are a failure without a value and a read that returns a bare value. An invocation without a tuple is left
+/// unchanged, and so is its completion.
 pub fn split(mut history: History) -> History {
     let mut open: BTreeMap<u64, Option<Value>> = BTreeMap::new();
     for event in &mut history.events {
@@ -33,8 +34,10 @@ pub fn split(mut history: History) -> History {
     history
 }
 
-/// Whether every client was asked with a tuple, and reads with `[key nil]`. A compare-and-set `[old new]` looks like a
-/// tuple too, but then reads are asked with nothing.
+/// Returns whether every client invocation has a tuple and at least one is a read of the form `[key nil]`.
+///
+/// The `[old new]` argument of a compare-and-set also looks like a tuple, but the reads in such a history have no
+/// argument.
 pub fn is_independent(history: &History) -> bool {
     let invocations =
         history.events.iter().filter(|event| event.kind == Kind::Invoke && matches!(event.process, Actor::Process(_)));
@@ -48,7 +51,7 @@ pub fn is_independent(history: &History) -> bool {
     has_read
 }
 
-/// Whether every read that was answered is a tuple of the key that it was asked with, or shows nothing.
+/// Returns whether every successful read returned either `nil` or a tuple with the key that it requested.
 pub fn reads_return_tuples(history: &History) -> bool {
     let mut open_invocations: BTreeMap<u64, &Value> = BTreeMap::new();
     history.events.iter().all(|event| {

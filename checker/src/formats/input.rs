@@ -1,4 +1,5 @@
-//! The bytes of a history: unpacked, buffered, and cut into lines or bracketed forms of bounded length.
+//! Decompresses and buffers the bytes of a history file, and splits them into lines or bracketed forms of bounded
+//! length.
 
 use std::io::{self, BufRead, Read};
 
@@ -7,7 +8,8 @@ use super::unpack::{DecompressionLimits, LimitedGzDecoder};
 use super::utf16::{BIG_ENDIAN_MARK, LITTLE_ENDIAN_MARK, Utf16Reader};
 
 pub(super) const CHUNK_BYTES: usize = 64 << 10;
-/// Brackets, quotes, what begins a comment or an escape, and the end of a line, which is counted.
+/// A lookup table of the bytes that the form scanner must inspect: brackets, quotes, the comment and escape characters,
+/// and newlines (for line counting).
 const IS_SPECIAL_BYTE: [bool; 256] = {
     let (bytes, mut special, mut index) = (b"{}[]()\";\\\n", [false; 256], 0);
     while index < bytes.len() {
@@ -18,17 +20,17 @@ const IS_SPECIAL_BYTE: [bool; 256] = {
 };
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 
-/// A source of bytes that knows its line.
+/// A buffered byte source that tracks the current line number.
 pub(super) struct Input<'r> {
     inner: Box<dyn Read + 'r>,
     chunk: Vec<u8>,
     offset: usize,
-    /// The line of the next byte, from 1.
+    /// The 1-based line number of the next byte.
     pub(super) line: u64,
     max_record_bytes: usize,
 }
 
-/// How forms are written where there are no lines.
+/// The syntax of a format whose records are delimited by brackets rather than by lines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Syntax {
     Json,
@@ -57,7 +59,7 @@ impl<'r> Input<'r> {
         self.max_record_bytes
     }
 
-    /// The first bytes, up to 64 KiB, without taking them.
+    /// Returns up to 64 KiB from the start of the input without consuming it.
     pub(super) fn prefix(&mut self) -> Result<&[u8], FormatError> {
         if self.chunk.is_empty() {
             self.refill()?;
@@ -65,7 +67,7 @@ impl<'r> Input<'r> {
         Ok(&self.chunk)
     }
 
-    /// Takes a byte order mark, if there is one: editors on Windows write it.
+    /// Skips the byte order mark that Windows editors write, if there is one.
     pub(super) fn skip_byte_order_mark(&mut self) -> Result<(), FormatError> {
         if self.prefix()?.starts_with(b"\xef\xbb\xbf") && self.offset == 0 {
             self.offset = 3;
@@ -93,7 +95,7 @@ impl<'r> Input<'r> {
         Ok(Some(byte))
     }
 
-    /// The next line, without its end, into `line`; false at the end of the file.
+    /// Reads the next line into `line`, without the line terminator. Returns `false` at the end of the file.
     pub(super) fn next_line(&mut self, line: &mut Vec<u8>) -> Result<bool, FormatError> {
         line.clear();
         let mut has_data = false;
@@ -119,8 +121,8 @@ impl<'r> Input<'r> {
         }
     }
 
-    /// The next line, without its end, as [`next_line`](Input::next_line); put together in `scratch` only if it is not
-    /// at hand.
+    /// Like [`next_line`](Input::next_line), but borrows the line from the internal buffer if possible. The line is
+    /// copied into `scratch` only if it spans chunks.
     pub(super) fn next_line_borrowed<'l>(
         &'l mut self,
         scratch: &'l mut Vec<u8>,
@@ -145,7 +147,7 @@ impl<'r> Input<'r> {
         FormatError { line, reason }
     }
 
-    /// The next byte that is no space or comment. The comma is space to EDN.
+    /// Returns the next byte that is not whitespace or part of a comment. EDN treats commas as whitespace.
     pub(super) fn next_token(&mut self, syntax: Syntax) -> Result<Option<u8>, FormatError> {
         while let Some(byte) = self.next_byte()? {
             match byte {
@@ -163,7 +165,8 @@ impl<'r> Input<'r> {
         Ok(())
     }
 
-    /// Copies the form that begins with `first_byte`, which was just taken, up to the bracket that closes it.
+    /// Copies a form into `form`, up to and including its closing bracket. `first_byte` is the form's first byte, which
+    /// the caller has already consumed.
     pub(super) fn read_form(&mut self, first_byte: u8, syntax: Syntax, form: &mut Vec<u8>) -> Result<(), FormatError> {
         let start_line = self.line;
         form.clear();
@@ -185,13 +188,13 @@ impl<'r> Input<'r> {
                     }
                 }
                 b'"' => self.copy_string(form)?,
-                // the new line ends the comment, so it stays
+                // Drop the comment but keep its newline, which separates tokens.
                 b';' if syntax == Syntax::Edn => {
                     form.pop();
                     self.skip_comment()?;
                     form.push(b'\n');
                 }
-                // a character literal may be a bracket or a quote
+                // Copy the next byte unchanged, because a character literal may be a bracket or a quote.
                 b'\\' if syntax == Syntax::Edn => form.extend(self.next_byte()?),
                 _ => {}
             }
@@ -199,7 +202,7 @@ impl<'r> Input<'r> {
         Err(FormatError { line: start_line, reason: "the file ends inside the operation that begins here".to_owned() })
     }
 
-    /// Copies what is at hand up to a byte that may mean something, in any syntax, inside of strings or outside.
+    /// Copies buffered bytes up to the next byte that is special in any syntax, inside or outside a string.
     fn copy_until_special(&mut self, form: &mut Vec<u8>) {
         let rest = &self.chunk[self.offset..];
         let len = rest.iter().position(|&byte| IS_SPECIAL_BYTE[usize::from(byte)]).unwrap_or(rest.len());

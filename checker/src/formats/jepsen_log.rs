@@ -1,12 +1,12 @@
-//! The lines in which Jepsen logs operations, in the shapes of its ages:
+//! Parses the operation lines in Jepsen's logs. The layout depends on the Jepsen version:
 //!
-//! - `INFO  jepsen.util - 0 :invoke :read nil`, where `:info` and `:fail` show the error in place of the value;
-//! - `INFO [2017-03-30 15:28:17,423] jepsen worker 2 - jepsen.util 2 :invoke :read nil`;
-//! - `2022-07-28 … INFO [jepsen worker 4] jepsen.util: [ 183823060135 ] 109 :info :read nil`, and since 0.3.12 with
-//!   `jepsen.print` in its place;
-//! - `0 :invoke :read nil`, the lines of `history.txt`, with tabs or spaces.
+//! - `INFO  jepsen.util - 0 :invoke :read nil`, where `:info` and `:fail` lines show the error instead of the value.
+//! - `INFO [2017-03-30 15:28:17,423] jepsen worker 2 - jepsen.util 2 :invoke :read nil`.
+//! - `2022-07-28 … INFO [jepsen worker 4] jepsen.util: [ 183823060135 ] 109 :info :read
+//!   nil`. Since 0.3.12, the logger is `jepsen.print`.
+//! - `0 :invoke :read nil`, separated by tabs or spaces, as in `history.txt`.
 //!
-//! A console log holds much else. Any line that is no operation is left out, and their number is a warning.
+//! A console log contains many other lines. They are skipped, and a warning reports how many there were.
 
 use std::collections::BTreeMap;
 
@@ -19,9 +19,9 @@ use super::native::parse_kind;
 use super::third_party::Importer;
 use crate::{History, Kind, Value};
 
-/// The parts of a line that logs an operation.
+/// The fields of a log line that describes an operation.
 pub(super) struct LogLine<'t> {
-    /// Whether no logger's name stands before it, as in `history.txt`.
+    /// Whether the line has no logger name, as in `history.txt`.
     is_bare: bool,
     process: &'t str,
     kind: Kind,
@@ -34,7 +34,8 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
     let mut record = Vec::new();
     let mut open = BTreeMap::new();
     let mut ignored_lines = 0_u64;
-    // a console log ends with Knossos' report, which shows pending operations in the shape of `history.txt`
+    // A console log ends with the Knossos report, which lists pending operations in the `history.txt` layout. Those
+    // lines are not events.
     let mut is_console_log = false;
     input.skip_byte_order_mark()?;
     loop {
@@ -42,7 +43,7 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
         if !input.next_line(&mut record)? {
             break;
         }
-        // the noise may be in any encoding
+        // Lines that are not operations may be in any encoding.
         let lossy = String::from_utf8_lossy(&record);
         let operation = parse_log_line(&lossy).filter(|parsed_line| !(parsed_line.is_bare && is_console_log));
         is_console_log |= lossy.contains("jepsen.");
@@ -64,10 +65,10 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
     importer.finish(shared)
 }
 
-/// The names of the loggers that write operations.
+/// The names of the Jepsen loggers that log operations.
 const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 
-/// The operation that a line logs.
+/// Parses a log line. Returns `None` if the line does not describe an operation.
 pub(super) fn parse_log_line(line: &str) -> Option<LogLine<'_>> {
     let logger = LOGGERS.iter().find_map(|logger| line.split_once(logger));
     let (tail, is_bare) = match logger {
@@ -82,7 +83,7 @@ pub(super) fn parse_log_line(line: &str) -> Option<LogLine<'_>> {
     Some(LogLine { is_bare, process, kind, f, rest: rest.trim() })
 }
 
-/// What follows the logger's name and, in some ages, ` - `, `:` and `[ time ]`.
+/// Strips the ` - `, `:` and `[ time ]` that some Jepsen versions print after the logger name.
 fn strip_logger_suffix(tail: &str) -> &str {
     let tail = tail.trim_start();
     let tail = tail.strip_prefix(['-', ':']).unwrap_or(tail).trim_start();
@@ -107,7 +108,7 @@ fn parse_fields(
     };
     let (mut value, mut error) = match parse_value_and_error(line.rest, shared) {
         Ok(parts) => parts,
-        // what the nemesis did is for people, and errors need not be EDN
+        // The nemesis logs free-form text, and error messages need not be valid EDN.
         Err(_) if process_number.is_none() || matches!(line.kind, Kind::Fail | Kind::Info) => {
             (Value::Text(shared.intern(line.rest)), Value::Nil)
         }
@@ -132,7 +133,7 @@ fn parse_fields(
     Ok(Fields { kind, process, f, value, error, ..Fields::default() })
 }
 
-/// The value, and what follows it.
+/// Parses the value and the error that may follow it.
 fn parse_value_and_error(rest: &str, shared: &mut ReadContext) -> Result<(Value, Value), ParseError> {
     let mut cursor = Cursor::new(rest, shared);
     edn_value::skip_whitespace(&mut cursor)?;

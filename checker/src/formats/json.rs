@@ -1,5 +1,7 @@
-//! JSON operations of others: elle-cli's array of them, by itself or inside another object, and a stream of objects such as
-//! the lines of jepsen-in-java.
+//! Parses third-party JSON histories.
+//!
+//! A history is either an array of operations as read by elle-cli, optionally nested in an object, or a stream of
+//! objects as written by jepsen-in-java.
 
 use std::sync::Arc;
 
@@ -13,7 +15,7 @@ use super::third_party::Importer;
 use super::{FormatError, dbcop, logfmt};
 use crate::{History, Value};
 
-/// One array of operations, or an object that holds it under a name of [`HISTORY_FIELD_NAMES`].
+/// Reads an array of operations, or an object that holds such an array in a field listed in [`HISTORY_FIELD_NAMES`].
 pub(super) fn read_array(
     input: &mut Input<'_>,
     shared: &mut ReadContext,
@@ -40,7 +42,7 @@ pub(super) fn read_array(
     importer.finish(shared)
 }
 
-/// Takes all operations, and the bracket after them.
+/// Reads all operations in the array, and its closing bracket.
 fn read_operations(
     input: &mut Input<'_>,
     shared: &mut ReadContext,
@@ -69,7 +71,7 @@ fn read_operations(
     Ok(())
 }
 
-/// Appends the operation whose object begins at `line`.
+/// Parses the JSON object that starts at `line`, and appends its operation to the history.
 fn import_operation(
     object: &[u8],
     line: u64,
@@ -84,7 +86,7 @@ fn import_operation(
 fn parse_row(text: &str, shared: &mut ReadContext, importer: &mut Importer) -> Result<Row, ParseError> {
     let mut cursor = Cursor::new(text, shared);
     let mut row = Row::default();
-    // under names that are not ours: they count where ours are not there
+    // Fields with alternative names are used only if the field with the standard name is absent.
     let mut aliased_fields: Vec<(Column, Value, Arc<str>)> = Vec::new();
     for_each_member(&mut cursor, |cursor, name| {
         let memory_before = cursor.shared.memory_used();
@@ -107,11 +109,11 @@ fn parse_row(text: &str, shared: &mut ReadContext, importer: &mut Importer) -> R
     })?;
     expect_end(&cursor)?;
     for (column, value, name) in aliased_fields {
-        // `type` names the operation where another member says what happened to it
+        // If another field holds the event type, `type` holds the name of the operation.
         if column == Column::Kind && row.fields.f.is_nil() && is_kind(&value) && !is_kind(&row.fields.kind) {
             row.fields.f = std::mem::take(&mut row.fields.kind);
         }
-        // beside a `type` another word for what happened says more of the end
+        // If `type` is already set, a second type-like field gives more detail about the outcome.
         let is_outcome_detail = column == Column::Kind && !row.fields.kind.is_nil();
         let cell = row.cell_mut(if is_outcome_detail { Column::Outcome(OutcomeColumn::Status) } else { column });
         if cell.is_nil() {
@@ -127,7 +129,7 @@ fn is_kind(value: &Value) -> bool {
     value.as_text().and_then(parse_kind).is_some()
 }
 
-/// One object after another, each on a line of its own or on several.
+/// Reads a stream of JSON objects or logfmt lines. An object may span several lines.
 pub(super) fn read_lines(
     input: &mut Input<'_>,
     shared: &mut ReadContext,
@@ -153,9 +155,9 @@ pub(super) fn read_lines(
                 }
                 form = logfmt::to_json_object(text);
             }
-            // between the lines of an array whose brackets were lost
+            // Tolerate commas between objects, as in an array that has lost its brackets.
             b',' if !form.is_empty() => continue,
-            // a note, or the fence of a quotation
+            // Skip a comment or a Markdown code fence.
             b'/' | b'`' => {
                 input.next_line(&mut form)?;
                 continue;

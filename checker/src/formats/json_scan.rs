@@ -3,10 +3,11 @@
 use super::FormatError;
 use super::input::{Input, Syntax};
 
-/// Under these names a history stands inside another object.
+/// The field names under which a JSON object may hold a history.
 pub(super) const HISTORY_FIELD_NAMES: [&str; 5] = ["history", "operations", "ops", "events", "entries"];
 
-/// The names in the first object of `text`, as far as it is there, each with the first byte of its value.
+/// Returns the field names of the first JSON object in `text`, each with the first byte of its value. The object may be
+/// truncated.
 pub(super) fn top_level_fields(text: &str) -> Vec<(&str, u8)> {
     let bytes = text.as_bytes();
     let (mut members, mut depth, mut offset) = (Vec::new(), 0_u64, 0);
@@ -34,7 +35,8 @@ pub(super) fn top_level_fields(text: &str) -> Vec<(&str, u8)> {
     members
 }
 
-/// Takes an object's members up to an array under one of `names` and its bracket, and gives its name.
+/// Skips an object's fields until it finds an array under one of `names`. Consumes the array's opening bracket and
+/// returns the field name.
 pub(super) fn find_array(input: &mut Input<'_>, names: &[&'static str]) -> Result<&'static str, FormatError> {
     let mut name = Vec::new();
     loop {
@@ -55,7 +57,8 @@ pub(super) fn find_array(input: &mut Input<'_>, names: &[&'static str]) -> Resul
     }
 }
 
-/// Takes the rest of a string, whose first quote was taken. Space inside is left out, which no name that is looked for has.
+/// Consumes a string whose opening quote has already been read. Whitespace is dropped, which is harmless because none
+/// of the field names being searched for contain whitespace.
 fn take_string(input: &mut Input<'_>, text: &mut Vec<u8>) -> Result<(), FormatError> {
     text.clear();
     loop {
@@ -69,7 +72,7 @@ fn take_string(input: &mut Input<'_>, text: &mut Vec<u8>) -> Result<(), FormatEr
     }
 }
 
-/// Takes a value that begins with `first`, without looking at it.
+/// Skips a value that starts with `first`, without parsing it.
 fn skip_value(input: &mut Input<'_>, first: Option<u8>, scratch: &mut Vec<u8>) -> Result<(), FormatError> {
     let mut depth = 0_u64;
     let mut token = first;

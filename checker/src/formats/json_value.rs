@@ -1,8 +1,9 @@
-//! JSON values (RFC 8259), with numbers kept as they were written.
+//! Parses and writes JSON values (RFC 8259), preserving the text of non-integer numbers.
 //!
-//! JSON has only strings as keys of maps. Our own formats write any other map as `{"$map":[[key,value],…]}`, and a
-//! number that JSON can't say (an EDN ratio) as `{"$number":"1/2"}`. A map whose only key is one of these two words is
-//! written as `$map` too, so that no value reads back as another. In foreign JSON these words mean nothing.
+//! JSON only allows strings as map keys, so netsplit's native formats write any other map as
+//! `{"$map":[[key,value],…]}`. They write a number that JSON cannot represent, such as an EDN ratio, as
+//! `{"$number":"1/2"}`. A map whose only key is `$map` or `$number` is also escaped with `$map`, so that every value
+//! round-trips. These escapes are not recognized in third-party JSON.
 
 use std::borrow::Cow;
 use std::io::{self, Write};
@@ -18,7 +19,7 @@ fn skip_whitespace(cursor: &mut Cursor<'_, '_>) {
     cursor.take_while(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n'));
 }
 
-/// The next value; space around it is taken.
+/// Parses the next value and skips the whitespace around it.
 pub(super) fn parse_value(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     skip_whitespace(cursor);
     let value = match cursor.peek() {
@@ -35,14 +36,14 @@ pub(super) fn parse_value(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseErr
     Ok(value)
 }
 
-/// The one value that fills the whole text.
+/// Parses a single value that must span the whole text.
 pub(super) fn parse_single_value(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     let value = parse_value(cursor)?;
     expect_end(cursor)?;
     Ok(value)
 }
 
-/// Nothing may follow.
+/// Fails if any input remains.
 pub(super) fn expect_end(cursor: &Cursor<'_, '_>) -> Result<(), ParseError> {
     if cursor.peek().is_none() {
         Ok(())
@@ -109,7 +110,7 @@ fn parse_object(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     cursor.map_value(entries)
 }
 
-/// What `MongoDB`'s extended JSON writes as an object with the name of a type.
+/// Unwraps a value in `MongoDB` Extended JSON, such as `{"$numberLong": "1"}`.
 fn unwrap_extended_json(name: &Value, value: &Value) -> Option<Value> {
     match name.as_text()?.strip_prefix('$')? {
         "date" | "oid" | "uuid" => Some(value.clone()),
@@ -122,7 +123,7 @@ fn unwrap_extended_json(name: &Value, value: &Value) -> Option<Value> {
     }
 }
 
-/// The same as `MongoDB`'s shell writes it.
+/// The constructors that the `MongoDB` shell prints around typed values.
 const MONGO_SHELL_CONSTRUCTORS: [&str; 8] =
     ["ISODate(", "new Date(", "NumberLong(", "NumberInt(", "NumberDecimal(", "ObjectId(", "UUID(", "Long("];
 
@@ -144,7 +145,7 @@ fn decode_escaped_number(cursor: &Cursor<'_, '_>, number: &Value) -> Result<Valu
     }
 }
 
-/// Takes the members of an object, calling `on_member` with each name when its value is next.
+/// Parses an object. Calls `on_member` with each field name, and `on_member` must consume the corresponding value.
 pub(super) fn for_each_member<'t, 's>(
     cursor: &mut Cursor<'t, 's>,
     mut on_member: impl FnMut(&mut Cursor<'t, 's>, &str) -> Result<(), ParseError>,
@@ -206,7 +207,7 @@ fn parse_number(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
             reason: format!("`{}` is not a valid JSON number", truncate_for_display(token)),
         });
     };
-    // Others' writers have one kind of number, and write 1 or 1.0 for the same.
+    // Many third-party writers have only one number type, so `1` and `1.0` are the same value.
     let (number_text, is_integer) = match token.split_once('.') {
         Some((number_text, zeros)) if !cursor.decode_escapes && zeros.bytes().all(|digit| digit == b'0') => {
             (number_text, true)
@@ -222,7 +223,7 @@ fn parse_number(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     }
 }
 
-/// Whether this is a JSON number, and if so whether a whole one.
+/// Returns `None` if `token` is not a JSON number. Otherwise, returns whether it is an integer.
 fn classify_number(token: &str) -> Option<bool> {
     let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let (mantissa, exponent) = match token.split_once(['e', 'E']) {
@@ -241,7 +242,7 @@ fn classify_number(token: &str) -> Option<bool> {
     is_valid.then_some(fraction.is_none() && exponent.is_none())
 }
 
-/// The string that begins here.
+/// Parses the string at the cursor.
 pub(super) fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, ParseError> {
     if cursor.peek() != Some(b'"') {
         return cursor.fail(format!("expected `\"`, found {}", cursor.describe_next()));
@@ -289,14 +290,14 @@ fn parse_escape(cursor: &mut Cursor<'_, '_>) -> Result<char, ParseError> {
     Ok(decoded)
 }
 
-/// The character whose four hexadecimal digits come next; a pair of surrogates is one character.
+/// Parses the four hexadecimal digits of a `\u` escape. A surrogate pair is combined into one character.
 pub(super) fn parse_unicode_escape(c: &mut Cursor<'_, '_>) -> Result<char, ParseError> {
     let high = parse_hex4(c)?;
     let mut code = u32::from(high);
     if (0xd800..0xdc00).contains(&high) && c.rest().starts_with(b"\\u") {
         c.offset += 2;
         let low = u32::from(parse_hex4(c)?);
-        // anything else overflows into what is no character
+        // Without a valid low surrogate, `code` remains a lone surrogate, which is rejected below.
         code = if (0xdc00..0xe000).contains(&low) { 0x1_0000 + ((code - 0xd800) << 10) + (low - 0xdc00) } else { code };
     }
     match char::from_u32(code) {
@@ -314,12 +315,12 @@ fn parse_hex4(cursor: &mut Cursor<'_, '_>) -> Result<u16, ParseError> {
     Ok(u16::from_str_radix(digits, 16).expect("four hexadecimal digits fit"))
 }
 
-/// Writes a string.
+/// Writes `text` as a quoted and escaped JSON string.
 pub(super) fn write_string(out: &mut impl Write, text: &str) -> io::Result<()> {
     serde_json::to_writer(out, text).map_err(io::Error::from)
 }
 
-/// Writes `value` compactly, with the escapes of our own formats.
+/// Writes `value` as compact JSON, using the `$map` and `$number` escapes where needed.
 pub(super) fn write(out: &mut impl Write, value: &Value) -> io::Result<()> {
     match value {
         Value::Nil => out.write_all(b"null"),
@@ -358,7 +359,7 @@ pub(super) fn write(out: &mut impl Write, value: &Value) -> io::Result<()> {
 }
 
 fn write_number(out: &mut impl Write, number: &str) -> io::Result<()> {
-    // a whole number that fits would read back as `Value::Int`
+    // An integer that fits in an `i64` must be escaped, or it would be parsed back as `Value::Int`.
     let round_trips = match classify_number(number) {
         Some(is_integer) => !is_integer || number.parse::<i64>().is_err(),
         None => false,

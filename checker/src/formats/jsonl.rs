@@ -1,7 +1,7 @@
-//! The canonical form: one JSON object a line, with the fields of [`native::FIELDS`].
+//! Reads and writes the canonical format: one JSON object per line, with the fields in [`native::FIELDS`].
 //!
-//! `node`, `key`, `value` and `error` may be left out when there is none, and `time`, which only people read, when it
-//! is 0.
+//! `node`, `key`, `value` and `error` may be omitted if they are empty. `time` is only informational, and may be
+//! omitted if it is 0.
 
 use std::io::{self, Write};
 
@@ -30,7 +30,7 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<Hi
     }
 }
 
-/// Whether the line is one that we could have written.
+/// Returns whether the line is a valid event in the canonical format.
 pub(super) fn is_event(line: &str, shared: &mut ReadContext) -> bool {
     parse_event(line.trim_ascii(), shared).is_ok()
 }
@@ -56,7 +56,7 @@ fn parse_event(text: &str, shared: &mut ReadContext) -> Result<Event, ParseError
     fields.into_event(cursor.shared).map_err(|reason| ParseError { offset: 0, reason })
 }
 
-/// The one JSON value in `text`, with our escapes: what a cell of the table holds.
+/// Parses a CSV cell as a single JSON value, with the `$map` and `$number` escapes.
 pub(super) fn parse_json_cell(text: &str, shared: &mut ReadContext) -> Result<Value, ParseError> {
     let mut cursor = Cursor::new(text, shared);
     cursor.decode_escapes = true;

@@ -1,9 +1,10 @@
-//! Lines of `name=value`, as programs log them (logfmt), perhaps behind a time: `2024-05-01T12:00:00Z INFO client=1 op=write value=3`.
+//! Parses logfmt lines of `name=value` pairs, optionally after a timestamp: `2024-05-01T12:00:00Z INFO client=1
+//! op=write value=3`.
 
 use super::columns::{Column, parse_column};
 use super::json_value::write_string;
 
-/// The members of a line, in order; a value in quotes is text, `None` where nothing is behind the sign.
+/// Returns the `name=value` pairs of a line in order, with quotes removed. An empty value is `None`.
 fn parse_pairs(line: &str) -> Vec<(&str, Option<String>)> {
     let mut pairs = Vec::new();
     let mut rest = line.trim();
@@ -27,7 +28,7 @@ fn parse_pairs(line: &str) -> Vec<(&str, Option<String>)> {
     pairs
 }
 
-/// What stands before the closing quote, and what behind it.
+/// Splits `text` at the closing quote. Returns the unescaped string and the remaining text.
 fn split_quoted(text: &str) -> (String, &str) {
     let (mut value, mut is_escaped) = (String::new(), false);
     for (index, c) in text.char_indices() {
@@ -43,7 +44,8 @@ fn split_quoted(text: &str) -> (String, &str) {
     (value, "")
 }
 
-/// Whether a line tells of an operation: what was done, and what became of it or when.
+/// Returns whether a logfmt line describes an operation. The line needs an operation name, and also an event type, a
+/// start time or a duration.
 pub(super) fn is_operation_line(line: &str) -> bool {
     let columns: Vec<Column> =
         parse_pairs(line).iter().filter_map(|(name, _)| parse_column(name)).map(|(column, _)| column).collect();
@@ -52,7 +54,7 @@ pub(super) fn is_operation_line(line: &str) -> bool {
     columns.contains(&Column::F) && has_type_or_timing
 }
 
-/// The line as an object of JSON, each name once: the last one counts.
+/// Converts a line to a JSON object. If a name appears more than once, the last value wins.
 pub(super) fn to_json_object(line: &str) -> Vec<u8> {
     let pairs = parse_pairs(line);
     let mut object = vec![b'{'];

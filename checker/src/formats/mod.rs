@@ -1,12 +1,15 @@
-//! Reading and writing histories, detected by content.
+//! Reads and writes history files. The format is detected from the file's content.
 //!
-//! Our own formats are [`Format::Jsonl`] and [`Format::Csv`]: what they hold is meant word for word. In all others, and in
-//! tables with another header, the order of the file is the order of the events, unless its times or indices show that it is
-//! made of several logs; fields may be missing or have the names that others give them. Nothing is skipped silently: what
-//! can't be read is a [`FormatError`] with its line and reason, and what was assumed is a warning.
+//! netsplit's native formats are [`Format::Jsonl`] and [`Format::Csv`], and their content is taken literally. All other
+//! formats, and CSV files with a different header, are read leniently: fields may be missing or have alternative names.
+//! Their events stay in file order, unless the timestamps or indices show that the file is a concatenation of several
+//! logs.
 //!
-//! **Architecture invariant:** input is hostile. Every reader goes through `input` and `cursor`, which bound the
-//! length of a record, the depth of nesting and the memory of what is kept.
+//! Nothing is skipped silently. Unreadable input produces a [`FormatError`] with a line number and a reason, and every
+//! assumption produces a warning.
+//!
+//! **Architecture invariant:** input is untrusted. Every reader goes through `input` and `cursor`, which limit the
+//! record length, the nesting depth and the memory use.
 
 mod awdit;
 mod clients;
@@ -70,29 +73,30 @@ pub use crate::compat::in_formats::*;
 use crate::history::lint;
 use cursor::ReadContext;
 
-/// A format of histories.
+/// A file format for histories.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Format {
-    /// Our canonical form: one JSON object a line.
+    /// netsplit's canonical format, with one JSON object per line.
     Jsonl,
-    /// A table: ours has the columns `index,time,process,node,type,f,key,value,error`.
+    /// A CSV file. The native layout has the columns `index,time,process,node,type,f,key,value,error`.
     Csv,
-    /// Jepsen's maps, in a stream, a vector or a list.
+    /// Jepsen's EDN maps, optionally wrapped in a vector or list.
     Edn,
-    /// The lines in which Jepsen logs operations, with or without the noise around them; also its `history.txt`.
+    /// Jepsen's log output, which may contain unrelated lines, or its `history.txt`.
     JepsenLog,
-    /// One JSON array of operations, as elle-cli reads it, by itself or inside an object.
+    /// A JSON array of operations as read by elle-cli, optionally nested in an object.
     Json,
-    /// One JSON object after another with the fields of others, such as the lines of jepsen-in-java.
+    /// A stream of JSON objects with third-party field names, such as the output of jepsen-in-java.
     Ndjson,
-    /// `r(key,value,session,transaction)` a line, as Plume, `PolySI` and `IsoVista` read it.
+    /// One `r(key,value,session,transaction)` entry per line, as read by Plume, `PolySI` and `IsoVista`.
     Plume,
-    /// `r KEY VALUE` a line, transactions and sessions between rules, as AWDIT's tests have it.
+    /// The format of AWDIT's tests: one `r KEY VALUE` entry per line, with separator lines between transactions and
+    /// sessions.
     AwditTest,
 }
 
 impl Format {
-    /// Every format.
+    /// All supported formats.
     pub const ALL: [Format; 8] = [
         Format::Jsonl,
         Format::Csv,
@@ -104,7 +108,7 @@ impl Format {
         Format::AwditTest,
     ];
 
-    /// Its name, as a user gives it.
+    /// Returns the name of the format as used on the command line.
     pub fn name(self) -> &'static str {
         match self {
             Format::Jsonl => "jsonl",
@@ -118,7 +122,8 @@ impl Format {
         }
     }
 
-    /// Whether we write it, and so lint it strictly unless it is a table of others.
+    /// Returns whether this is one of netsplit's native formats. Native formats are linted strictly, except for CSV
+    /// files with a third-party header.
     pub fn is_native(self) -> bool {
         matches!(self, Format::Jsonl | Format::Csv)
     }
@@ -141,14 +146,16 @@ impl FromStr for Format {
     }
 }
 
-/// Why a file does not hold a history. The caller adds the file name. The message is one line, unless it ends with a
-/// [conversion script](FormatError::conversion_script).
+/// An error from parsing a history file.
+///
+/// The message does not include the file name. It is a single line, unless it ends with a [conversion
+/// script](FormatError::conversion_script).
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}: {reason}")]
 pub struct FormatError {
-    /// The line, from 1.
+    /// The 1-based line number.
     pub line: u64,
-    /// What is wrong there.
+    /// A description of the error.
     pub reason: String,
 }
 
@@ -161,58 +168,60 @@ impl FormatError {
     }
 }
 
-/// What a reader may spend on its input before it gives up with a [`FormatError`].
+/// The resource limits for reading a history. Exceeding a limit produces a [`FormatError`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// The longest line, or operation where one may span lines, in bytes.
+    /// The maximum length in bytes of a line, or of an operation in formats where operations may span lines.
     pub record_bytes: usize,
-    /// The deepest nesting of values.
+    /// The maximum nesting depth of a value.
     pub depth: usize,
-    /// The memory of the history read, estimated, in bytes.
+    /// The maximum estimated memory use of the parsed history, in bytes.
     pub memory_bytes: u64,
 }
 
 impl Default for Limits {
-    /// 256 MiB a record, 128 levels, 16 GiB in all: some forty million operations.
+    /// Allows 256 MiB per record, 128 levels of nesting and 16 GiB in total, which is about forty million operations.
     fn default() -> Limits {
         Limits { record_bytes: 256 << 20, depth: 128, memory_bytes: 16 << 30 }
     }
 }
 
-/// A history that was read, and what its format says of it.
+/// A parsed history, with metadata about the file that it came from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Imported {
-    /// The events.
+    /// The parsed history.
     pub history: History,
-    /// The format, as given or detected.
+    /// The format that the caller specified or that was detected.
     pub format: Format,
-    /// Whether the order of events of different processes means anything. In [`Format::Plume`] and
-    /// [`Format::AwditTest`] it does not: only the order within a process does.
+    /// Whether the order of events from different processes reflects real time. In [`Format::Plume`] and
+    /// [`Format::AwditTest`], only the order within each process is meaningful.
     pub real_time: bool,
-    /// The index of the first operation that is marked as final, as Maelstrom marks the reads after the last phase.
+    /// The index of the first operation that is marked as final. Maelstrom uses this mark for the reads at the end of a
+    /// test.
     pub final_from: Option<u64>,
-    /// Whether the events were put in the order of their times, which may be those of several clocks.
+    /// Whether the events were sorted by timestamp. The timestamps may come from several clocks.
     pub by_time: bool,
-    /// What was assumed or left out while reading, in words.
+    /// Messages that describe the assumptions that were made and the input that was ignored.
     pub warnings: Vec<String>,
-    /// Whether it is as we write it, and so linted strictly.
+    /// Whether the file is in a native format, and is therefore linted strictly.
     is_native: bool,
 }
 
 impl Imported {
-    /// What is wrong with the history, as strictly as its format demands.
+    /// Checks that the history is well formed. Native formats are checked more strictly than third-party formats.
     pub fn lint(&self) -> lint::Report {
         if self.is_native { lint::lint_native(&self.history) } else { lint::lint_imported(&self.history) }
     }
 }
 
-/// The history in `bytes`, in the format given or else detected. It may be packed with gzip, within the usual bounds of
-/// [`DecompressionLimits`].
+/// Reads a history from `bytes`. If no format is given, the format is detected.
+///
+/// The input may be compressed with gzip, subject to the default [`DecompressionLimits`] limits.
 pub fn read(bytes: impl BufRead, format_override: Option<Format>) -> Result<Imported, FormatError> {
     read_with_limits(bytes, format_override, Limits::default())
 }
 
-/// [`read`] with bounds of the caller's.
+/// Like [`read`], but with custom resource limits.
 pub fn read_with_limits(
     bytes: impl BufRead,
     format_override: Option<Format>,
@@ -221,7 +230,7 @@ pub fn read_with_limits(
     read_with_decompression_limits(bytes, format_override, limits, DecompressionLimits::default())
 }
 
-/// [`read_with_limits`], with the caller's bounds also on what a packed file may become.
+/// Like [`read_with_limits`], but also with custom limits on decompression.
 pub fn read_with_decompression_limits(
     bytes: impl BufRead,
     format_override: Option<Format>,
@@ -267,13 +276,14 @@ pub fn read_with_decompression_limits(
     Ok(Imported { history, format, real_time, final_from, by_time, warnings, is_native })
 }
 
-/// Our own form is strict, and who writes it by hand may want to add to it.
+/// Adds a hint about the lenient `ndjson` reader, because a hand-written file may have fields that the strict native
+/// format rejects.
 fn add_ndjson_hint(mut error: FormatError) -> FormatError {
     error.reason.push_str("; to allow other fields and time formats, read the file as `ndjson`");
     error
 }
 
-/// Writes `history`; an `Err` of kind `Unsupported` if the format is one that is only read.
+/// Writes `history` in the given format. Returns an error of kind `Unsupported` if the format is read-only.
 pub fn write(format: Format, history: &History, out: impl Write) -> io::Result<()> {
     match format {
         Format::Jsonl => jsonl::write(history, out),

@@ -1,4 +1,4 @@
-//! What our own two formats share: the fields of an event, each as strict as its type.
+//! The event fields shared by the two native formats, JSONL and CSV, with strict type checks.
 
 use std::mem::size_of;
 use std::sync::Arc;
@@ -8,10 +8,10 @@ use super::cursor::ReadContext;
 use super::times;
 use crate::{Actor, Event, Kind, Value};
 
-/// The fields of an event in the order of the table's columns.
+/// The names of an event's fields, in CSV column order.
 pub(super) const FIELDS: [&str; 9] = ["index", "time", "process", "node", "type", "f", "key", "value", "error"];
 
-/// The name of a kind.
+/// Returns the name of an event type.
 pub(super) fn kind_name(kind: Kind) -> &'static str {
     match kind {
         Kind::Invoke => "invoke",
@@ -21,12 +21,12 @@ pub(super) fn kind_name(kind: Kind) -> &'static str {
     }
 }
 
-/// The kind of that name.
+/// Parses the exact name of an event type.
 pub(super) fn parse_kind(name: &str) -> Option<Kind> {
     [Kind::Invoke, Kind::Ok, Kind::Fail, Kind::Info].into_iter().find(|&kind| kind_name(kind) == name)
 }
 
-/// An event as it is being read.
+/// The fields of an event that is being parsed.
 #[derive(Default)]
 pub(super) struct Fields {
     index: Option<u64>,
@@ -41,7 +41,7 @@ pub(super) struct Fields {
 }
 
 impl Fields {
-    /// Notes that the field `name` holds `value`.
+    /// Sets the field `name` to `value`. Fails if the field is unknown or the value has the wrong type.
     pub(super) fn set(&mut self, name: &str, value: Value) -> Result<(), String> {
         match name {
             "index" => {
@@ -77,7 +77,7 @@ impl Fields {
         Ok(())
     }
 
-    /// The event, if nothing that it needs is missing.
+    /// Builds the event. Fails if a required field is missing or the memory limit is exceeded.
     pub(super) fn into_event(self, shared: &mut ReadContext) -> Result<Event, String> {
         shared.charge_memory(size_of::<Event>())?;
         let missing_error = |field: &str| format!("`{field}` is missing");
@@ -108,7 +108,7 @@ fn optional_text(field: &str, value: Value) -> Result<Option<Arc<str>>, String> 
     }
 }
 
-/// A whole number from 0.
+/// Returns the value as a non-negative integer, if it is one.
 pub(super) fn parse_u64(value: &Value) -> Option<u64> {
     match value {
         Value::Int(n) => u64::try_from(*n).ok(),

@@ -1,27 +1,30 @@
-//! The order of a file that others wrote: the file's own, unless it is made of several logs, one after the other.
+//! Determines the order of events in a third-party file. The file order is used unless the file is a concatenation of
+//! several logs.
 //!
-//! A recorder may write two lines the wrong way round, so times that run back a little mean nothing. But it notes the end of
-//! an operation before it writes it, and so never writes one wholly before another that ended earlier.
+//! A logger may write two lines out of order, so a timestamp that goes back slightly proves nothing. However, a logger
+//! takes an operation's end time before it writes the completion. A single log therefore never has one operation
+//! entirely before another operation that ended earlier.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::{Actor, Event, Kind};
 
-/// The lines at which the events of a file begin: most follow one another, and only the others are kept.
+/// Maps the position of each event to the line on which it starts. Most events are on consecutive lines, so only the
+/// exceptions are stored.
 #[derive(Default)]
 pub(super) struct LineMap {
     jumps: Vec<(usize, u64)>,
 }
 
 impl LineMap {
-    /// Notes that the event at `position` begins at `line`.
+    /// Records that the event at `position` starts on `line`.
     pub(super) fn record(&mut self, position: usize, line: u64) {
         if self.line_of(position) != line {
             self.jumps.push((position, line));
         }
     }
 
-    /// The line of the event at `position`.
+    /// Returns the line number of the event at `position`.
     pub(super) fn line_of(&self, position: usize) -> u64 {
         let jump = self.jumps.partition_point(|(jump_position, _)| *jump_position <= position).checked_sub(1);
         let (jump_position, line) = jump.map_or((0, 1), |jump| self.jumps[jump]);
@@ -29,18 +32,20 @@ impl LineMap {
     }
 }
 
-/// What a clock says against the order of a file, with the event at which it does.
+/// A conflict between the timestamps and the file order, with the position of the event that shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OrderConflict {
-    /// Logs of different processes stand one after the other, and were written at the same time.
+    /// The file is a concatenation of logs that different processes wrote at the same time.
     Concatenated(usize),
-    /// The same, but so little that the file may as well be right.
+    /// The file looks like a concatenation, but the overlap is so small that the file order may be correct.
     PossiblyConcatenated(usize),
-    /// The order is not that of the clock, and no log begins there: it may have several clocks, or be sorted by something else.
+    /// The file order contradicts the timestamps, but there is no boundary between logs. The file may use several
+    /// clocks or be sorted by another field.
     Unordered(usize),
 }
 
-/// What `clock` says against the order of `events`; nothing if one observer may have written them.
+/// Compares the order of `events` with their timestamps. Returns `None` if a single observer could have written the
+/// events in this order.
 pub(super) fn find_order_conflict(events: &[Event], clock: impl Fn(&Event) -> u128) -> Option<OrderConflict> {
     let goes_backward = |position: &usize| clock(&events[*position]) < clock(&events[position - 1]);
     (1..events.len()).find(goes_backward)?;
@@ -53,7 +58,8 @@ pub(super) fn find_order_conflict(events: &[Event], clock: impl Fn(&Event) -> u1
     }
 }
 
-/// The completion of the first operation that another one precedes in the file, though it ended earlier.
+/// Finds the first operation that is invoked after another operation's completion in the file, but has an earlier end
+/// time. Returns the position of its completion.
 fn find_reversed_operation(events: &[Event], clock: &impl Fn(&Event) -> u128) -> Option<usize> {
     let mut open = BTreeMap::new();
     let mut latest_end = None;
@@ -74,8 +80,8 @@ fn find_reversed_operation(events: &[Event], clock: &impl Fn(&Event) -> u128) ->
     None
 }
 
-/// The positions where no process goes on that was there before: another log may begin there. Processes with a single event
-/// are no log.
+/// Returns the positions after which no earlier process has any more events. Another log may start at such a position.
+/// Processes with a single event are ignored.
 fn log_boundaries(events: &[Event]) -> Vec<usize> {
     let mut spans: BTreeMap<u64, (usize, usize)> = BTreeMap::new();
     for (position, event) in events.iter().enumerate() {
@@ -96,7 +102,8 @@ fn log_boundaries(events: &[Event]) -> Vec<usize> {
     positions
 }
 
-/// Whether some event is earlier than the one before of its own process, so that no order fits the clock.
+/// Returns whether the timestamps of any single process go backward, in which case no order is consistent with the
+/// clock.
 pub(super) fn has_clock_regression(events: &[Event], clock: impl Fn(&Event) -> u128) -> bool {
     let mut last = BTreeMap::new();
     events.iter().any(|event| {
@@ -105,8 +112,10 @@ pub(super) fn has_clock_regression(events: &[Event], clock: impl Fn(&Event) -> u
     })
 }
 
-/// The positions of the events by `clock`, and whether some order had to be guessed. Operations that touch are concurrent,
-/// so invocations come first among equal times, as far as each process allows.
+/// Returns the positions of the events sorted by `clock`, and whether any tie had to be broken by guessing.
+///
+/// Operations that share an endpoint are concurrent. Invocations therefore come first among equal timestamps, as far as
+/// the order within each process allows.
 pub(crate) fn sort_by_clock(events: &[Event], clock: impl Fn(&Event) -> u128) -> (Vec<usize>, bool) {
     let mut positions: Vec<usize> = (0..events.len()).collect();
     positions.sort_by_key(|position| clock(&events[*position]));
@@ -121,11 +130,13 @@ pub(crate) fn sort_by_clock(events: &[Event], clock: impl Fn(&Event) -> u128) ->
     (order, is_ambiguous)
 }
 
-/// Appends events of one time: invocations first and completions last, but for a process that does several things then.
-/// True if one operation so precedes another that may have been there with it.
+/// Appends events with equal timestamps to `order`, invocations first and completions last, while preserving the order
+/// within each process.
+///
+/// Returns `true` if the result orders one operation before another that may have been concurrent with it.
 fn order_simultaneous_events(events: &[Event], tied_events: &[usize], order: &mut Vec<usize>) -> bool {
     let is_invocation = |position: usize| events[position].kind == Kind::Invoke;
-    // what each process has left to do, and how much of that begins something
+    // For each process, the remaining events and the number of invocations among them.
     let mut queues: BTreeMap<&Actor, (VecDeque<usize>, usize)> = BTreeMap::new();
     for position in tied_events {
         let (queue, invocations_left) = queues.entry(&events[*position].process).or_default();

@@ -1,6 +1,6 @@
-//! Files that people take for histories: what they are, and which one to name instead.
+//! Recognizes files that are often mistaken for histories, and suggests a fix for each type.
 
-/// The first bytes of files that hold no text, with what they are and what to do.
+/// The magic numbers of binary formats, each with a description and a suggested fix.
 const BINARY_FORMATS: [(&[u8], &str); 9] = [
     (b"PK\x03\x04", "a zip archive or an Excel workbook; extract it, or save the sheet as CSV"),
     (b"\xd0\xcf\x11\xe0", "an old Excel workbook; save the sheet as CSV"),
@@ -13,16 +13,17 @@ const BINARY_FORMATS: [(&[u8], &str); 9] = [
     (b"%PDF", "a PDF"),
 ];
 
-/// The first line of a script in Python that makes a table of something else.
+/// The first line of every Python conversion script. It writes the CSV header.
 const SCRIPT_PRELUDE: &str = "import csv, json, re, sys; table = csv.writer(sys.stdout); \
     table.writerow([\"start\", \"end\", \"client\", \"f\", \"key\", \"value\"])";
 
-/// The rest of it where the file does not hold what was read.
+/// The script body for files that do not contain the values that were read. It shows how to record a history in the
+/// client.
 const RECORD_IN_CLIENT_SCRIPT: &str = "begun, value = time.time_ns(), store.get(key)  # or put\n\
     table.writerow([begun, time.time_ns(), me, \"read\", key, value])";
 
-/// Files that hold operations in a form that leaves open what was read and written, with the rest of the script; the names of
-/// attributes are those of whoever wrote them.
+/// A description and a script body for each known format that contains operations but does not identify the reads and
+/// writes. Attribute names vary with the application that wrote the file.
 const CONVERSION_SCRIPTS: [(&str, &str); 7] = [
     (
         "this is an operations.json from etcd's robustness tests, which contains more than reads and writes",
@@ -67,7 +68,7 @@ const CONVERSION_SCRIPTS: [(&str, &str); 7] = [
     ),
 ];
 
-/// How the results of `JMeter`, k6 and Locust begin.
+/// The prefixes of result files from `JMeter`, k6 and Locust.
 const LOAD_TEST_PREFIXES: [&str; 5] = [
     "timeStamp,elapsed,label,",
     "metric_name,timestamp,metric_value,",
@@ -76,7 +77,7 @@ const LOAD_TEST_PREFIXES: [&str; 5] = [
     "Type,Name,Request Count,",
 ];
 
-/// What a file that begins with `prefix` is, if it is known and no history.
+/// Returns an error message if the file that starts with `prefix` is of a known type that is not a history.
 pub(super) fn describe_non_history(prefix: &[u8]) -> Option<String> {
     let binary =
         BINARY_FORMATS.iter().find(|(magic, _)| prefix.starts_with(magic)).map(|(_, description)| *description);
@@ -99,7 +100,7 @@ pub(super) fn scripts() -> impl Iterator<Item = String> {
     CONVERSION_SCRIPTS.iter().map(|(_, script)| format!("{SCRIPT_PRELUDE}\n{script}"))
 }
 
-/// The same of files of text, which else are read as EDN or JSON.
+/// Describes a text file that is not a history but would otherwise be parsed as EDN or JSON.
 fn describe_text_file(prefix: &str) -> Option<&'static str> {
     let content = prefix.trim_start_matches('\u{feff}').trim_start();
     let names: Vec<&str> = super::json_scan::top_level_fields(content).into_iter().map(|(name, _)| name).collect();
@@ -120,7 +121,7 @@ fn describe_text_file(prefix: &str) -> Option<&'static str> {
     }
 }
 
-/// Whether it begins with the name of a field and its value, neither in quotes: `{ClientId:0 …` or `main.Op{ClientId:0, …`.
+/// Returns whether the text starts like a printed Go struct: `{ClientId:0 …` or `main.Op{ClientId:0, …`.
 fn is_printed_go_struct(content: &str) -> bool {
     let content = content.trim_start_matches(['[', '&']);
     let (type_name, fields) = content.split_once('{').unwrap_or_default();
@@ -131,8 +132,8 @@ fn is_printed_go_struct(content: &str) -> bool {
     fields.contains(':') && name.starts_with(char::is_uppercase) && name.chars().all(char::is_alphanumeric)
 }
 
-/// Whether it begins with a structure as other languages print them: `{ start: 1`, `{:start=>1`, `%{start: 1`, `Op(start=1`,
-/// `Op{start=1` or `Op { start: 1`.
+/// Returns whether the text starts like a printed struct from another language: `{ start: 1`, `{:start=>1`,
+/// `%{start: 1`, `Op(start=1`, `Op{start=1` or `Op { start: 1`.
 fn is_printed_struct(content: &str) -> bool {
     let identifier_len = |text: &str| text.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(text.len());
     let is_field = |text: &str, separators: &[&str]| {
@@ -149,7 +150,7 @@ fn is_printed_struct(content: &str) -> bool {
     is_ruby_hash || is_field(fields, &[": "])
 }
 
-/// Which of [`CONVERSION_SCRIPTS`] a file needs.
+/// Returns the index of the entry in [`CONVERSION_SCRIPTS`] that applies to the file, if any.
 fn find_conversion_script(prefix: &str) -> Option<usize> {
     let content = prefix.trim_start_matches('\u{feff}').trim_start();
     if LOAD_TEST_PREFIXES.iter().any(|marker| content.starts_with(marker)) {
@@ -169,7 +170,7 @@ fn find_conversion_script(prefix: &str) -> Option<usize> {
             (has_field("traceID") && has_field("spans")).then_some(2)
         };
     }
-    // ADDRESS - USER [TIME] "GET /path HTTP/1.1" 200 12
+    // An access log line has the form `ADDRESS - USER [TIME] "GET /path HTTP/1.1" 200 12`.
     let (_, request) = content.lines().next()?.split_once("] \"")?;
     let (request, rest) = request.split_once('"')?;
     let has_status_code = rest.split_ascii_whitespace().next().is_some_and(|status| status.parse::<u16>().is_ok());

@@ -1,26 +1,28 @@
-//! How an operation ended, as others say it: in words, in truth values, and in status codes of HTTP.
+//! Interprets the outcomes in third-party histories, which may be strings, booleans or HTTP status codes.
 
 use super::columns::{self, OutcomeColumn};
 use crate::{Kind, Value};
 
-/// What is said of the end of an operation. Of several cells the one that leaves most open counts, so that nothing is taken for
-/// refused that may have had an effect.
+/// The outcome that a file reports for an operation.
+///
+/// If several cells report an outcome, the greatest variant wins. `Unknown` is the greatest, so that an operation that
+/// may have taken effect is not treated as refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum ReportedOutcome {
-    /// It was answered.
+    /// The operation succeeded.
     Succeeded,
-    /// It was answered that nothing is there.
+    /// The operation succeeded and found that the key does not exist.
     Absent,
-    /// It did not succeed, and nobody says whether it had an effect.
+    /// The operation returned an error, and the file does not say whether it took effect.
     Failed,
-    /// It had no effect and never will.
+    /// The operation had no effect and never will.
     Refused,
-    /// It may take effect at any time, or never.
+    /// The operation may take effect at any time, or never.
     Unknown,
 }
 
 impl ReportedOutcome {
-    /// The kind of event that ends it.
+    /// Returns the type of the completion event for this outcome.
     pub(super) fn kind(self) -> Kind {
         match self {
             ReportedOutcome::Succeeded | ReportedOutcome::Absent => Kind::Ok,
@@ -29,7 +31,7 @@ impl ReportedOutcome {
         }
     }
 
-    /// What a word says, if it is one for an end.
+    /// Parses an outcome name such as `ok` or `timeout`. Returns `None` for any other value.
     pub(super) fn from_name(value: &Value) -> Option<ReportedOutcome> {
         match columns::parse_kind(value.as_text()?)? {
             Kind::Invoke => None,
@@ -39,16 +41,17 @@ impl ReportedOutcome {
         }
     }
 
-    /// The same of a word or a status code; `is_read` is whether the operation reads.
+    /// Parses an outcome name or an HTTP status code. `is_read` is whether the operation is a read.
     pub(super) fn from_value(value: &Value, is_read: bool) -> Option<ReportedOutcome> {
         ReportedOutcome::from_name(value)
             .or_else(|| Some(ReportedOutcome::from_status(parse_http_status(value)?, is_read)))
     }
 
-    /// What a column of this meaning says with `value`; `None` if nothing that it could mean.
+    /// Interprets `value` as a cell in the given type of outcome column. Returns `None` if the value is not valid for
+    /// that column.
     pub(super) fn from_column(column: OutcomeColumn, value: &Value, is_read: bool) -> Option<ReportedOutcome> {
         if column == OutcomeColumn::Status {
-            // curl writes 0 where no answer came
+            // curl reports status 0 if it received no response.
             return if *value == Value::Int(0) {
                 Some(ReportedOutcome::Unknown)
             } else {
@@ -66,7 +69,8 @@ impl ReportedOutcome {
         })
     }
 
-    /// RFC 9110, section 15. What a server could not do (5xx) it may still have done, and so may one behind a proxy.
+    /// Maps an HTTP status code to an outcome (RFC 9110, section 15). After a 5xx error, the server, or a server behind
+    /// a proxy, may still have applied the request.
     fn from_status(code: i64, is_read: bool) -> ReportedOutcome {
         match code {
             404 | 410 if is_read => ReportedOutcome::Absent,
@@ -77,13 +81,13 @@ impl ReportedOutcome {
     }
 }
 
-/// The status codes that servers send: other numbers are values.
+/// The HTTP status codes that servers commonly send. Other numbers are treated as values.
 const HTTP_STATUS_CODES: [i64; 29] = [
     200, 201, 202, 203, 204, 206, 301, 302, 304, 307, 308, 400, 401, 403, 404, 405, 408, 409, 410, 412, 413, 422, 425,
     429, 499, 500, 502, 503, 504,
 ];
 
-/// The status code of HTTP that `value` is, if it is one, also as text such as `503 Service Unavailable`.
+/// Returns the HTTP status code in `value`, if any. Also accepts text such as `503 Service Unavailable`.
 pub(super) fn parse_http_status(value: &Value) -> Option<i64> {
     let code = match value {
         Value::Int(code) => Some(*code),
@@ -107,21 +111,23 @@ fn parse_bool(value: &Value) -> Option<bool> {
     }
 }
 
-/// What the results of a file are: where writes are answered with status codes, those of reads are none of their values either.
+/// Tracks whether a file's result column holds status codes or values. If writes return status codes, the results of
+/// reads are not values either.
 #[derive(Debug, Default)]
 pub(super) struct ResultClassifier {
-    /// Whether a write was answered with a status code, and whether a read was with anything else.
+    /// Whether any write returned a status code.
     writes_return_status: bool,
+    /// Whether any read returned something other than a status code or an outcome name.
     reads_return_values: bool,
-    /// The line of the first read that was answered with nothing but a number that may be one.
+    /// The line of the first read that has no value and returned a number that could be a status code.
     first_ambiguous_line: Option<u64>,
 }
 
-/// Operations that learn no more than that they are done.
+/// The operations that return only an acknowledgment.
 const WRITE_OPS: [&str; 10] = ["write", "put", "set", "store", "update", "post", "patch", "insert", "create", "delete"];
 
 impl ResultClassifier {
-    /// Whether `result` is a status code and no value, beside the `value` in another column.
+    /// Returns whether `result` is a status code rather than a value. `value` is the row's cell in the value column.
     pub(super) fn is_status(&mut self, f: &str, is_read: bool, value: &Value, result: &Value, line: u64) -> bool {
         let is_status = parse_http_status(result).is_some() && value != result;
         if !is_read {
@@ -137,7 +143,8 @@ impl ResultClassifier {
         is_status
     }
 
-    /// The line at which nothing says what was read, if there is one.
+    /// Returns the line of the first read that has a status code but no value, if the result column only holds status
+    /// codes.
     pub(super) fn first_read_without_value(&self) -> Option<u64> {
         self.first_ambiguous_line.filter(|_| self.writes_return_status && !self.reads_return_values)
     }

@@ -1,11 +1,11 @@
-//! Plain histories, read straight into a [`CompactHistory`] one: a line an event, the fields that we know, every
-//! operation paired.
+//! The fast path for reading *plain* histories directly into a [`CompactHistory`] history.
 //!
-//! Most large histories are plain, and of those most are numbers: one pass over their bytes is enough. What is anything
-//! else
-//! (other fields, other names, a clock that runs backwards, a mistake) is left to [`read`](super::read), which knows
-//! what
-//! it means or what is wrong with it. So this reader never explains, and never gives another history than that one.
+//! A history is plain if it has one event per line, uses only the standard fields, and pairs every completion with an
+//! invocation. Most large histories are plain and contain mostly numbers, so a single pass over the bytes is enough.
+//!
+//! On anything else, such as an unknown field, a clock that goes backward or a syntax error, this reader gives up and
+//! the caller falls back to [`read`](super::read). This reader therefore never reports an error, and never returns a
+//! different history than the general reader would.
 
 mod appends;
 mod pairs;
@@ -28,15 +28,17 @@ use pairs::OperationPairer;
 use scan::{Field, NameToken, NextItem, ScanCache, Scanner};
 pub use sessions::read_plain_sessions;
 
-/// The history in `bytes`, if it is plain; `None` says nothing but that [`read`](super::read) has to read it.
+/// Reads a history with the fast reader. Returns `None` if the history is not plain, in which case the caller must use
+/// [`read`](super::read).
 pub fn read_plain(
     bytes: impl BufRead,
     format_override: Option<Format>,
     limits: Limits,
     unpacking: DecompressionLimits,
 ) -> Option<CompactHistory> {
-    /// Between two looks at the memory there are at most so many events, or one that is as long.
+    /// The number of events between checks of the memory limit.
     const MEMORY_CHECK_INTERVAL: usize = 64;
+    /// A line of at least this many bytes triggers an immediate check of the memory limit.
     const LONG_LINE_BYTES: usize = 1 << 12;
     let mut input = Input::new(bytes, limits.record_bytes, unpacking).ok()?;
     let format = format_override.or(detect(input.prefix().ok()?))?;
@@ -67,7 +69,7 @@ pub fn read_plain(
     is_plain.then_some(reader.compact)
 }
 
-/// The kind of that name. A match is quicker than a look through all.
+/// Parses the exact name of an event type. A `match` is faster than searching a list.
 fn parse_kind(name: &str) -> Option<Kind> {
     Some(match name {
         "invoke" => Kind::Invoke,
@@ -78,7 +80,7 @@ fn parse_kind(name: &str) -> Option<Kind> {
     })
 }
 
-/// The brackets round all of Jepsen's maps, if there are any.
+/// Tracks the optional brackets around all of the maps in an EDN history.
 #[derive(Default)]
 struct OuterBrackets {
     has_started: bool,
@@ -87,7 +89,7 @@ struct OuterBrackets {
 }
 
 impl OuterBrackets {
-    /// What a line holds besides them.
+    /// Returns the line without the outer brackets, or `None` if there is text after the closing bracket.
     fn strip<'t>(&mut self, mut text: &'t str) -> Option<&'t str> {
         if !self.has_started && !text.is_empty() {
             self.has_started = true;
@@ -109,16 +111,17 @@ impl OuterBrackets {
     }
 }
 
-/// Who did something, as far as it is plain.
+/// The process of an event in a plain history.
 #[derive(Clone, Copy)]
 enum PlainActor {
     Client(u32),
     Nemesis,
 }
 
-/// The fields of an event.
+/// The fields of the event that is being parsed.
 #[derive(Default)]
 struct Fields<'t> {
+    /// A bit set of the fields that have been parsed, used to detect duplicates.
     seen_mask: u16,
     index: Option<u64>,
     time: u64,
@@ -131,7 +134,7 @@ struct Fields<'t> {
     value: Cell,
 }
 
-/// The indices and the times of the events so far.
+/// Checks that the indices and timestamps of successive events are in order.
 #[derive(Default)]
 struct OrderTracker {
     has_started: bool,
@@ -141,7 +144,8 @@ struct OrderTracker {
 }
 
 impl OrderTracker {
-    /// Notes the next event, if the file counts on; our own times are never looked at.
+    /// Records the next event. Returns `None` if its index does not increase or its timestamp goes backward. Timestamps
+    /// are not checked in the native format.
     fn advance(&mut self, index: Option<u64>, time: u64, is_native: bool) -> Option<()> {
         let is_index_in_order = match (self.last_index, index) {
             (None, _) => !self.has_started || index.is_none(),
@@ -155,7 +159,7 @@ impl OrderTracker {
         Some(())
     }
 
-    /// Whether times without a unit are nanoseconds, and not those since 1970 in any unit.
+    /// Returns whether the unitless timestamps are relative nanoseconds rather than Unix times in any unit.
     fn has_relative_nanos(&self) -> bool {
         const TEN_YEARS_NS: u64 = 10 * 365 * 86_400 * 1_000_000_000;
         let is_date = |time: u64, unit| (1_200_000_000..4_000_000_000).contains(&(time / unit));
@@ -209,7 +213,7 @@ impl Reader {
         Some(())
     }
 
-    /// The number of an operation's name; those that everybody uses are known without a look into the table.
+    /// Returns the interned ID of an operation name. The most common names are cached to avoid a table lookup.
     fn intern_name(&mut self, f: &str) -> u32 {
         let cached_id = match f {
             "read" => &mut self.common_name_ids[0],

@@ -1,6 +1,8 @@
-//! The text of Plume, `PolySI` and `IsoVista`: `r(key,value,session,transaction)` or `w(…)` a line.
+//! Parses the text format of Plume, `PolySI` and `IsoVista`, in which each line is `r(key,value,session,transaction)`
+//! or `w(…)`.
 //!
-//! Transactions are the lines of one session with one number; -1 is the number of aborted ones.
+//! A transaction consists of the lines that have the same session and transaction ID. Aborted transactions have the ID
+//! -1.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +38,7 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
             sessions.len() - 1
         });
         let transactions = &mut sessions[index].1;
-        // aborted transactions share a number, so only neighbours can be one
+        // All aborted transactions have the same ID, so only adjacent lines belong to the same aborted transaction.
         let is_same_txn = previous_txn == Some((session, transaction));
         let aborted = transaction == -1;
         if aborted && !is_same_txn {

@@ -1,33 +1,36 @@
-//! The records of a table (RFC 4180), whatever separates its cells and ends its lines, each with the line that it begins at.
+//! Splits a CSV file (RFC 4180) into records and tracks their line numbers. Any separator and any line ending are
+//! supported.
 
 use std::io::Read;
 
 use super::FormatError;
 use super::input::Input;
 
-/// The cells of one record.
+/// The cells of a CSV record.
 #[derive(Default)]
 pub(super) struct Record {
-    /// The line at which it begins, from 1.
+    /// The 1-based line number on which the record starts.
     pub(super) line: u64,
     text: Vec<u8>,
     cell_ends: Vec<usize>,
 }
 
 impl Record {
-    /// The cells, in order.
+    /// Returns the cells in order.
     pub(super) fn cells(&self) -> impl Iterator<Item = &[u8]> {
         let starts = std::iter::once(0).chain(self.cell_ends.iter().copied());
         starts.zip(&self.cell_ends).map(|(start, end)| &self.text[start..*end])
     }
 
-    /// How many cells there are.
+    /// Returns the number of cells.
     pub(super) fn len(&self) -> usize {
         self.cell_ends.len()
     }
 
-    /// Whether nothing is written in any of them: spreadsheets save rows that were once used. The fence of a quotation is
-    /// nothing too, and the lines that databases and Markdown draw under a header and around a table.
+    /// Returns whether the record holds no data.
+    ///
+    /// This includes the blank rows that spreadsheets save, Markdown code fences, the borders that databases and
+    /// Markdown put around a table, and row count footers.
     pub(super) fn is_empty(&self) -> bool {
         let text = self.text.trim_ascii();
         let is_border = || text.starts_with(b"--") || text.starts_with(b"+-") || text.starts_with(b":-");
@@ -36,7 +39,7 @@ impl Record {
             || self.is_row_count_footer()
     }
 
-    /// Whether it is the line below a table that says how many rows that has.
+    /// Returns whether the record is a footer such as `(3 rows)`.
     fn is_row_count_footer(&self) -> bool {
         let text = self.text.trim_ascii();
         let text = text.strip_prefix(b"(").unwrap_or(text);
@@ -45,7 +48,7 @@ impl Record {
     }
 }
 
-/// Reads one record after another.
+/// A streaming reader of CSV records.
 pub(super) struct RecordReader<'i, 'r> {
     input: &'i mut Input<'r>,
     chunk: Vec<u8>,
@@ -56,7 +59,7 @@ pub(super) struct RecordReader<'i, 'r> {
 }
 
 impl<'i, 'r> RecordReader<'i, 'r> {
-    /// The records of what `input` has left, which begins at the first line.
+    /// Creates a reader for the rest of `input`, which must be on its first line.
     pub(super) fn new(input: &'i mut Input<'r>, separator: u8) -> RecordReader<'i, 'r> {
         let max_record_bytes = input.max_record_bytes();
         RecordReader { input, chunk: Vec::new(), offset: 0, line: 1, separator, max_record_bytes }
@@ -73,7 +76,7 @@ impl<'i, 'r> RecordReader<'i, 'r> {
         Ok(self.chunk.get(self.offset).copied())
     }
 
-    /// Takes the end of a line, of which the first byte was just taken.
+    /// Consumes the rest of a line ending. `first` is the byte that was just consumed.
     fn end_line(&mut self, first: u8) -> Result<(), FormatError> {
         self.line += 1;
         if first == b'\r' && self.peek()? == Some(b'\n') {
@@ -82,7 +85,7 @@ impl<'i, 'r> RecordReader<'i, 'r> {
         Ok(())
     }
 
-    /// The next record that is no empty line; false at the end.
+    /// Reads the next record into `record`, skipping empty lines. Returns `false` at the end of the file.
     pub(super) fn next(&mut self, record: &mut Record) -> Result<bool, FormatError> {
         record.text.clear();
         record.cell_ends.clear();
@@ -97,7 +100,8 @@ impl<'i, 'r> RecordReader<'i, 'r> {
         loop {
             let cell_start = record.cell_ends.last().copied().unwrap_or(0);
             match self.peek()? {
-                // we never write a space before a quote, and others mean nothing by it
+                // Ignore spaces before an opening quote. netsplit never writes them, and in other files they are only
+                // padding.
                 Some(b'"') if record.text[cell_start..].iter().all(|byte| *byte == b' ') => {
                     record.text.truncate(cell_start);
                     self.offset += 1;
@@ -128,7 +132,7 @@ impl<'i, 'r> RecordReader<'i, 'r> {
         }
     }
 
-    /// Copies a quoted cell, whose first quote was taken, up to the last.
+    /// Copies a quoted cell up to its closing quote. The opening quote has already been consumed.
     fn read_quoted_cell(&mut self, record: &mut Record) -> Result<(), FormatError> {
         let start_line = self.line;
         while let Some(byte) = self.peek()? {

@@ -106,7 +106,7 @@ fn is_error_field(name: &Value, value: &Value) -> bool {
     }
 }
 
-/// Whether a column of errors says that there was none.
+/// Returns whether a cell in the error column means that there was no error.
 pub(super) fn is_no_error(error: &Value) -> bool {
     match error {
         Value::Bool(false) | Value::Int(0) => true,

@@ -1,5 +1,6 @@
-//! Operations under the names that tables and JSON of others have: an event a row, a whole operation with its start and end, or
-//! a step of a transaction.
+//! Converts the rows of third-party CSV files, and the objects of third-party JSON files, into events.
+//!
+//! A row is a single event, a complete operation with start and end times, or one step of a transaction.
 
 use super::columns::{self, Column, OutcomeColumn};
 use super::cursor::ReadContext;
@@ -12,26 +13,26 @@ use super::write_results;
 use crate::excerpt::{describe_value, truncate_for_display};
 use crate::{Kind, Value};
 
-/// The cells of one row, or the members of one object.
+/// The cells of a CSV row or the fields of a JSON object.
 #[derive(Default)]
 pub(super) struct Row {
     pub(super) fields: Fields,
     pub(super) start: Value,
     pub(super) end: Value,
-    /// How long it took.
+    /// The duration of the operation.
     pub(super) duration: Value,
     pub(super) result: Value,
-    /// What it says of its end besides.
+    /// The cells of any additional outcome columns.
     outcome_cells: Vec<(OutcomeColumn, Value)>,
     store: Value,
     pub(super) txn: Value,
 }
 
-/// Operations that are given nothing: what stands beside them is what they saw.
+/// The operations that take no argument. Their value is the result that they returned.
 const READ_OPS: [&str; 10] = ["read", "get", "select", "fetch", "dequeue", "pop", "poll", "generate", "drain", "take"];
 
 impl Row {
-    /// Where `column` goes.
+    /// Returns the field that stores the value of `column`.
     pub(super) fn cell_mut(&mut self, column: Column) -> &mut Value {
         match column {
             Column::Index => &mut self.fields.index,
@@ -56,7 +57,7 @@ impl Row {
         }
     }
 
-    /// Appends what the row says.
+    /// Adds the row to the importer as an event, a complete operation or a transaction step.
     pub(super) fn import(mut self, line: u64, importer: &mut Importer, shared: &mut ReadContext) -> Result<(), String> {
         self.flatten_nested_fields(shared)?;
         self.fill_in_times(importer, shared)?;
@@ -74,7 +75,7 @@ impl Row {
         if responses::is_no_error(&self.fields.error) {
             self.fields.error = Value::Nil;
         }
-        // who writes numbers of processes as text writes all so
+        // A file that quotes its process numbers or indices is assumed to quote all numbers.
         if [&self.fields.process, &self.fields.index].into_iter().any(write_results::is_quoted_integer) {
             for value in [&mut self.fields.value, &mut self.fields.index, &mut self.result] {
                 *value = write_results::convert_integers(value, true);
@@ -100,13 +101,13 @@ impl Row {
         }
     }
 
-    /// Completes the times: of an operation that began or ended then and took so long.
+    /// Fills in a missing start or end time from the other time and the duration.
     fn fill_in_times(&mut self, importer: &mut Importer, shared: &mut ReadContext) -> Result<(), String> {
         let duration = std::mem::take(&mut self.duration);
         if duration.is_nil() {
             return Ok(());
         }
-        // events and steps of transactions need no more than their order
+        // Single events and transaction steps only need an order, so they need no start or end time.
         let is_event = self.fields.kind.as_text().and_then(columns::parse_kind).is_some() || !self.txn.is_nil();
         let has_start = match (self.start.is_nil(), self.end.is_nil()) {
             (true, true) if !is_event => {
@@ -133,7 +134,7 @@ impl Row {
         Ok(())
     }
 
-    /// Takes out of an object what was asked, and out of another what was answered, as Porcupine's operations have it.
+    /// Flattens nested request and response objects, as found in Porcupine's operations.
     fn flatten_nested_fields(&mut self, shared: &mut ReadContext) -> Result<(), String> {
         let Value::Map(request) = &self.fields.value else { return Ok(()) };
         if !self.fields.f.is_nil() {
@@ -190,7 +191,8 @@ impl Row {
                 || is_write && !reports_state && responses::classify(&self.result) == Response::Error)
     }
 
-    /// How it ended by all that the row says of that, if anything; a result that is no value is taken.
+    /// Combines all of the row's outcome cells into one outcome, if there are any. Clears the result if it is an
+    /// outcome rather than a value.
     fn take_outcome(
         &mut self,
         importer: &mut Importer,
@@ -244,7 +246,8 @@ impl Row {
             return Err(format!("{f} has neither a `type` (invoke, ok, fail or info) nor `start` and `end`"));
         }
         let is_read = self.is_read();
-        // jepsen-in-java gives every read a 0 to begin with; a list may name the key
+        // jepsen-in-java invokes every read with a placeholder value of 0. A list is kept, because it may contain the
+        // key.
         if kind == Some(Kind::Invoke) && is_read && self.fields.value.as_list().is_none() {
             self.fields.value = Value::Nil;
         }

@@ -1,12 +1,14 @@
-//! Clocks that differ: where operations are ordered by the times of several machines, a value that is read before anybody began
-//! to write it shows that the clock of one of them is ahead.
+//! Detects clock skew in histories that are ordered by the timestamps of several machines.
+//!
+//! If a value is read before its write was invoked, the writer's clock must be ahead of the reader's clock.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::{Actor, Event, Kind, Value};
 
-/// What a reader should know of the clocks, if they can't be one. Values that are written twice tell nothing.
+/// Returns a warning if the timestamps cannot all come from one clock. Values that are written more than once are
+/// ignored.
 pub(super) fn clock_skew_warning(events: &[Event]) -> Option<String> {
     let mut unique_writes: BTreeMap<(&Value, &Value), Option<&Event>> = BTreeMap::new();
     for event in events.iter().filter(|event| event.kind == Kind::Invoke && !event.value.is_nil()) {

@@ -1,22 +1,26 @@
-//! What spreadsheets do to numbers: they keep fifteen digits, and write long ones with an exponent. Then two values look alike.
+//! Detects numbers that a spreadsheet has rounded.
+//!
+//! Spreadsheets keep 15 significant digits and write long numbers with an exponent, which can make different values
+//! look equal.
 
 use crate::Value;
 
-/// As many digits are kept.
+/// The number of significant digits that spreadsheets keep.
 const SIGNIFICANT_DIGITS: usize = 15;
 
-/// The numbers of a file in which digits may be missing.
+/// Tracks the numbers in a file that may have lost digits.
 #[derive(Debug, Default)]
 pub(super) struct RoundingDetector {
-    /// The first that has an exponent, with its line.
+    /// The line and text of the first number that lost digits to an exponent.
     first_truncated: Option<(u64, String)>,
-    /// The first with nothing but zeros behind the digits that are kept; and whether a longer one is whole.
+    /// The line and value of the first long integer that has only zeros after its first 15 digits.
     first_rounded: Option<(u64, i64)>,
+    /// Whether any integer has more than 15 significant digits, which shows that the file was not rounded.
     has_full_precision: bool,
 }
 
 impl RoundingDetector {
-    /// Notes a value at a line.
+    /// Inspects a value that appears on `line`.
     pub(super) fn observe(&mut self, value: &Value, line: u64) {
         match value {
             Value::Number(number) if is_truncated_number(number) => {
@@ -34,7 +38,7 @@ impl RoundingDetector {
         }
     }
 
-    /// What a reader should know.
+    /// Returns a warning if any number appears to have been rounded.
     pub(super) fn warning(&self) -> Option<String> {
         let rounded = self.first_rounded.filter(|_| !self.has_full_precision).map(|(line, n)| (line, n.to_string()));
         let (line, number) = self.first_truncated.clone().or(rounded)?;
@@ -45,7 +49,7 @@ impl RoundingDetector {
     }
 }
 
-/// Whether a spreadsheet wrote this number, and left digits out.
+/// Returns whether `number` is in a spreadsheet's exponent notation and has lost digits.
 pub(crate) fn is_truncated_number(number: &str) -> bool {
     let Some((mantissa, exponent)) = number.split_once("E+") else { return false };
     let digit_count = mantissa.bytes().filter(u8::is_ascii_digit).count();

@@ -1,5 +1,5 @@
-//! Rows that are steps of transactions: reads and writes with the number of their transaction, which make one operation of
-//! each, as Elle has it.
+//! Assembles transactions from files that have one read or write per row, tagged with a transaction ID. Each
+//! transaction becomes a single operation, as in Elle.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use super::times::TimestampParser;
 use crate::excerpt::describe_value;
 use crate::{Kind, Value};
 
-/// One transaction as far as it was read.
+/// A transaction that is being assembled from its rows.
 struct Transaction {
     /// The line of its first row.
     line: u64,
@@ -18,18 +18,19 @@ struct Transaction {
     node: Value,
     start: Value,
     end: Value,
-    /// When it began and ended, by the file's own clock.
+    /// The parsed start and end times, in nanoseconds on the file's clock.
     start_ns: Option<i128>,
     end_ns: Option<i128>,
     outcome: Option<ReportedOutcome>,
-    /// Each step as it was asked and as it was answered.
+    /// The invocation and completion form of each step.
     steps: Vec<[Value; 2]>,
 }
 
-/// The transactions of a file, in the order of their first rows.
+/// The transactions of a file, in order of their first rows.
 #[derive(Default)]
 pub(super) struct TransactionTable {
-    /// By process and number: clients may count each for themselves.
+    /// Maps a process and transaction ID to an index. The key includes the process because each client may number its
+    /// own transactions.
     indices: BTreeMap<(Value, Value), usize>,
     transactions: Vec<Transaction>,
 }
@@ -55,11 +56,11 @@ pub(super) struct MergedTransaction {
     pub(super) is_over: bool,
 }
 
-/// What a row does in its transaction.
+/// The role of a row in its transaction.
 enum StepKind {
     Read,
     Write(&'static str),
-    /// It begins or ends it.
+    /// A begin, commit or abort marker, with the outcome that it implies.
     Marker(Option<ReportedOutcome>),
 }
 
@@ -76,7 +77,8 @@ fn parse_step_kind(f: &str) -> Option<StepKind> {
 }
 
 impl TransactionTable {
-    /// Notes that an event begins the only step of a transaction of a process: events of several steps tell not how they are one.
+    /// Records the invocation of a single-step transaction. Fails if the transaction ID repeats, because separate
+    /// events do not show how several steps form one transaction.
     pub(super) fn begin_single_step_txn(&mut self, txn: (Value, Value)) -> Result<(), String> {
         let is_new = self.indices.insert(txn, 0).is_none();
         let message =
@@ -84,7 +86,7 @@ impl TransactionTable {
         is_new.then_some(()).ok_or_else(|| message.to_owned())
     }
 
-    /// Adds a row to its transaction.
+    /// Adds a row to its transaction as a step.
     pub(super) fn add_step(
         &mut self,
         txn: Value,

@@ -1,4 +1,5 @@
-//! Tables of others: any header that names enough, any separator, and cells as spreadsheets and scripts write them.
+//! Reads third-party CSV files. Supports any header that names the required columns, several separators, and the cell
+//! formats of spreadsheets and scripts.
 
 use super::FormatError;
 use super::columns::{Column, OutcomeColumn, parse_column};
@@ -13,26 +14,27 @@ use super::{edn_value, jsonl};
 use crate::excerpt::truncate_for_display;
 use crate::{History, Value};
 
-/// What stands between cells, the commonest first.
+/// The supported cell separators, most common first.
 const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
 
-/// Lines among which the header is looked for: a title may stand above it.
+/// The number of lines that are searched for the header, because a title may precede it.
 const HEADER_SEARCH_LINES: usize = 10;
 
-/// The first line that names columns.
+/// The header row of a CSV file.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Header {
-    /// Its line, from 1.
+    /// The 1-based line number of the header.
     pub(super) line: u64,
     pub(super) separator: u8,
-    /// What each column holds, of those that mean something, and the power of ten of its unit.
+    /// The meaning of each column and the power of ten of its time unit, or `None` if the column is not recognized.
     columns: Vec<Option<(Column, Option<i32>)>>,
-    /// The names as they are written.
+    /// The column names as written in the file.
     names: Vec<String>,
 }
 
 impl Header {
-    /// The header of a file that begins with `text`, if it is a table of operations or nearly one.
+    /// Finds the header in a file that starts with `text`. Returns `None` if the file does not resemble a table of
+    /// operations.
     pub(super) fn detect(text: &str) -> Option<Header> {
         let mut best: Option<Header> = None;
         for (line, text) in (1..).zip(split_lines(text)).take(HEADER_SEARCH_LINES) {
@@ -52,7 +54,7 @@ impl Header {
             .map(|name| name.trim_matches([' ', '"', '\'', '\t']).to_owned())
             .collect();
         let mut columns: Vec<Option<(Column, Option<i32>)>> = names.iter().map(|name| parse_column(name)).collect();
-        // `type` names the operation where another column says what happened to it
+        // If another column holds the event type, `type` holds the name of the operation.
         let count_of = |meaning: Column| columns.iter().flatten().filter(|(column, _)| *column == meaning).count();
         if count_of(Column::F) == 0 && count_of(Column::Kind) > 1 {
             let index = names.iter().position(|name| name.eq_ignore_ascii_case("type"));
@@ -60,13 +62,13 @@ impl Header {
                 columns[index] = Some((Column::F, None));
             }
         }
-        // a span's name is that of its operation
+        // In exported trace spans, `name` holds the name of the operation.
         if !columns.iter().flatten().any(|(column, _)| *column == Column::F)
             && let Some(index) = names.iter().position(|name| name.eq_ignore_ascii_case("name"))
         {
             columns[index] = Some((Column::F, None));
         }
-        // of two columns of one meaning the one with our own name counts, else the first
+        // If several columns have the same meaning, prefer the standard name, and then the first column.
         for index in 0..columns.len() {
             let Some((meaning, _)) = columns[index] else { continue };
             let has_standard_name = |index: usize| super::native::FIELDS.contains(&&*names[index].to_ascii_lowercase());
@@ -75,12 +77,12 @@ impl Header {
                 .filter(has_same_meaning)
                 .max_by_key(|other| (has_standard_name(*other), std::cmp::Reverse(*other)));
             if preferred != Some(index) {
-                // beside a `type` another word for what happened says more of the end
+                // A second type-like column gives more detail about the outcome.
                 let is_outcome_detail = meaning == Column::Kind;
                 columns[index] = is_outcome_detail.then_some((Column::Outcome(OutcomeColumn::Status), None));
             }
         }
-        // where both ends are given, how long it took says nothing more
+        // The duration is redundant if the file has both start and end times.
         let has_column = |target: Column| columns.iter().flatten().any(|(column, _)| *column == target);
         if has_column(Column::Start) && has_column(Column::End) {
             columns
@@ -99,18 +101,18 @@ impl Header {
         self.columns.iter().flatten().any(|(candidate, _)| *candidate == column)
     }
 
-    /// Whether it is the one that we write.
+    /// Returns whether this is the header of netsplit's native CSV format.
     pub(super) fn is_native(&self) -> bool {
         self.line == 1 && self.separator == b',' && self.names.iter().eq(super::native::FIELDS)
     }
 
-    /// The columns whose names say nothing to us.
+    /// Returns the names of the unrecognized columns.
     fn unrecognized_names(&self) -> impl Iterator<Item = &str> {
         let columns = self.names.iter().zip(&self.columns);
         columns.filter(|(name, column)| column.is_none() && !name.is_empty()).map(|(name, _)| &**name)
     }
 
-    /// What is missed where there are others that say nothing to us.
+    /// Returns a warning if the `value` or `key` column is missing and the header also has unrecognized columns.
     fn missing_column_warning(&self) -> Option<String> {
         let missing = [(Column::Value, "value"), (Column::Key, "key")];
         let missing = missing.iter().filter(|(column, _)| !self.has(*column)).map(|(_, name)| format!("`{name}`"));
@@ -119,7 +121,7 @@ impl Header {
             .then(|| format!("there is no column named {missing}"))
     }
 
-    /// Which columns are missing, in words.
+    /// Describes the required column that is missing, if any.
     fn missing_required_column(&self) -> Option<&'static str> {
         let has_txn_steps = self.has(Column::Txn) && self.has(Column::Process);
         if !self.has(Column::F) {
@@ -134,7 +136,7 @@ impl Header {
     }
 }
 
-/// The lines of a text, whichever way they end.
+/// Splits text into lines that end in LF, CR or CRLF.
 fn split_lines(text: &str) -> impl Iterator<Item = &str> {
     let mut rest = Some(text);
     std::iter::from_fn(move || {
@@ -202,7 +204,7 @@ fn parse_column_value(column: Column, text: &str, shared: &mut ReadContext) -> R
         | Column::Outcome(_)
         | Column::Store
         | Column::Txn => parse_cell(text, shared),
-        // nearly all are whole numbers, and a million of them
+        // Fast path: nearly all timestamps are integers, and a file can have millions of them.
         Column::Time | Column::Start | Column::End | Column::Duration
             if text.len() < 19 && text.bytes().all(|byte| byte.is_ascii_digit()) =>
         {
@@ -223,7 +225,7 @@ fn parse_column_value(column: Column, text: &str, shared: &mut ReadContext) -> R
     }
 }
 
-/// What a cell holds: JSON, EDN or Python's notation, where it begins like that, and else plain text.
+/// Parses a cell as JSON, EDN or a Python literal if it starts like one, and as plain text otherwise.
 pub(super) fn parse_cell(text: &str, shared: &mut ReadContext) -> Result<Value, String> {
     let to_message = |error: ParseError| error.reason;
     match text.to_ascii_lowercase().as_str() {
@@ -242,7 +244,7 @@ pub(super) fn parse_cell(text: &str, shared: &mut ReadContext) -> Result<Value, 
         };
         match json {
             Ok(value) => return Ok(value),
-            // a bracket may also begin a sentence
+            // Plain text can also start with a bracket.
             Err(_) if !is_structure || !is_single_structure(text) => {}
             Err(_) if text.contains('\'') && !text.contains('"') => {
                 let text =
@@ -256,7 +258,8 @@ pub(super) fn parse_cell(text: &str, shared: &mut ReadContext) -> Result<Value, 
     Ok(Value::Text(shared.intern(text)))
 }
 
-/// Whether the bracket that opens the text is closed at its end, as far as strings don't hide it.
+/// Returns whether the opening bracket is matched by the last character or is never closed. Brackets inside strings are
+/// ignored.
 fn is_single_structure(text: &str) -> bool {
     let (mut depth, mut in_string, mut escaped) = (0_u64, false, false);
     for (index, byte) in text.bytes().enumerate() {
@@ -274,7 +277,7 @@ fn is_single_structure(text: &str) -> bool {
             _ => {}
         }
     }
-    // cut off in the middle: no sentence
+    // An unclosed bracket indicates a truncated structure rather than plain text.
     true
 }
 

@@ -1,4 +1,4 @@
-//! Claims about all formats: what is written reads back, and each foreign shape means what its source says.
+//! Tests that the writable formats round-trip, and that each third-party format is interpreted as its source specifies.
 
 use std::io::Write as _;
 use std::time::Duration;
@@ -54,7 +54,7 @@ fn arb_event() -> impl Strategy<Value = Event> {
         |(index, (seconds, nanos), process, kind, (node, f, error), key, value)| Event {
             index,
             time: Duration::new(seconds, nanos),
-            // whoever has a name and does more than note what happens is a client, and read back as one
+            // A named actor with any event other than `info` would be read back as a numbered client.
             kind: if matches!(process, Actor::Other(_)) { Kind::Info } else { kind },
             process,
             node: node.map(Into::into),
@@ -88,7 +88,7 @@ proptest! {
 
     #[test]
     fn edn_round_trips(events in proptest::collection::vec(arb_event(), 0..6)) {
-        // in EDN the place is the index, and times past 2^64 ns are decoration that is lost
+        // EDN uses the position as the index, and does not preserve times beyond 2^64 ns.
         let mut history = History { events };
         for (index, event) in (0..).zip(&mut history.events) {
             event.index = index;
@@ -100,7 +100,8 @@ proptest! {
     }
 }
 
-/// The events of `text` as `process kind f key value error`, after its format was detected.
+/// Reads `text`, and asserts its detected format and its events. Each event is formatted as
+/// `process kind f key value error`.
 fn assert_reads_as(format: Format, text: &str, expected: &[&str]) -> Imported {
     let imported = read(text.as_bytes(), None).unwrap();
     assert_eq!(imported.format, format);
@@ -153,7 +154,7 @@ fn distinguishes_keywords_strings_and_symbols_in_mixed_files() {
     let mixed = values(&[":b", "\"b\"", "b", ":b", "\"b\""]);
     assert!(mixed[0] != mixed[1] && mixed[0] != mixed[2] && mixed[1] != mixed[2], "{mixed:?}");
     assert_eq!((&mixed[0], &mixed[1]), (&mixed[3], &mixed[4]));
-    // names of steps and of fields are written either way
+    // Step names and field names are equal whether they are keywords or strings.
     let name_values = values(&["[[\"r\" 1 nil] {:to 1}]", "[[:r 1 nil] {\"to\" 1}]"]);
     assert_eq!(name_values[0], name_values[1]);
 }

@@ -1,5 +1,5 @@
-//! Operations as others write them: maps of which most fields may be missing, in the order of the file unless that is
-//! clearly none ([`order`]).
+//! Builds a history from third-party operations, in which most fields are optional. Events stay in file order unless
+//! that order is clearly wrong (see [`order`]).
 
 use std::mem::size_of;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use super::{clients, columns, native, write_results};
 use crate::excerpt::describe_value;
 use crate::{Actor, Event, History, Kind, Value};
 
-/// The events of a file so far.
+/// Collects the events of a third-party file and normalizes them into a history.
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each flag records an independent property of the file")]
 pub(super) struct Importer {
@@ -28,36 +28,36 @@ pub(super) struct Importer {
     warnings: Vec<String>,
     pub(super) clock: TimestampParser,
     pub(super) duration_column: DurationColumn,
-    /// Transactions of which each step is a row.
+    /// The transactions being assembled, in a file with one step per row.
     pub(super) transactions: TransactionTable,
-    /// What the results of others are.
+    /// Tracks whether the result column holds values or status codes.
     pub(super) result_classifier: ResultClassifier,
-    /// Whether times are exactly what is written, and not since 1970.
+    /// Whether the file is in a Jepsen format, whose times are used as written and are not Unix times.
     is_jepsen: bool,
     missing_f_count: u64,
     has_missing_time: bool,
     has_missing_index: bool,
-    /// Whether operations were written whole, in any order.
+    /// Whether the file lists complete operations, which may be in any order and must be sorted by time.
     needs_time_sort: bool,
-    /// The line of the first whole operation without a process; and whether any has one.
+    /// The line of the first complete operation that has no process.
     first_op_without_process: Option<u64>,
     has_op_with_process: bool,
-    /// The line of the first event without a process; and whether any has one.
+    /// The line of the first event that has no process.
     first_event_without_process: Option<u64>,
     has_event_with_process: bool,
-    /// Whether keys stand in several tables or buckets.
+    /// Whether keys are qualified by a table or bucket.
     pub(super) has_stores: bool,
-    /// Position of the first operation that is marked as final.
+    /// The position of the first operation that is marked as final.
     first_final_position: Option<usize>,
 }
 
 impl Importer {
-    /// For a format of Jepsen's, whose times are nanoseconds.
+    /// Creates an importer for a Jepsen format, whose times are in nanoseconds.
     pub(super) fn for_jepsen() -> Importer {
         Importer { clock: TimestampParser::with_unit(0), is_jepsen: true, ..Importer::default() }
     }
 
-    /// Appends the operation that begins at `line`.
+    /// Appends the event that starts on `line`.
     pub(super) fn push(&mut self, fields: Fields, line: u64, shared: &mut ReadContext) -> Result<(), String> {
         shared.charge_memory(size_of::<Event>())?;
         let position = self.events.len();
@@ -100,7 +100,7 @@ impl Importer {
         Ok(())
     }
 
-    /// The kind by a name that Jepsen does not use.
+    /// Parses an alternative name for an event type. Jepsen's formats only allow the standard names.
     fn parse_kind_alias(&self, name: &str) -> Option<Kind> {
         if self.is_jepsen { None } else { columns::parse_kind(name) }
     }
@@ -112,7 +112,7 @@ impl Importer {
                 None
             }
             Value::Text(name) => {
-                // a nemesis is named even where nobody else is
+                // The nemesis has a name even in files where the clients have no process.
                 self.has_event_with_process |= clients::is_client(&name, kind);
                 Some(Actor::Other(name))
             }
@@ -125,7 +125,7 @@ impl Importer {
         })
     }
 
-    /// Appends a whole operation, of which `invoke_event` and `completion_event` are the two times.
+    /// Appends a complete operation as an invocation and, if the operation ended, a completion.
     pub(super) fn push_operation(
         &mut self,
         (mut invocation, mut completion): (Fields, Option<Fields>),
@@ -135,7 +135,7 @@ impl Importer {
         self.needs_time_sort = true;
         if invocation.process.is_nil() {
             self.first_op_without_process.get_or_insert(line);
-            // one of its own, until it is known which operations overlap
+            // Use a unique process for now. Processes are merged once it is known which operations overlap.
             let process = i64::try_from(self.events.len()).map_or(Value::Nil, Value::Int);
             if let Some(completion) = &mut completion {
                 completion.process = process.clone();
@@ -163,7 +163,8 @@ impl Importer {
         }
     }
 
-    /// Notes that the times of a column are in units of ten to that power of nanoseconds, if the file says so.
+    /// Records the unit of a time or duration column, if its name includes one. `unit` is the power of ten that
+    /// converts the unit to nanoseconds.
     pub(super) fn record_time_unit(&mut self, column: Column, unit: Option<i32>, name: &str) {
         if column != Column::Duration {
             self.clock.unit = self.clock.unit.or(unit);
@@ -172,13 +173,13 @@ impl Importer {
         }
     }
 
-    /// Adds a remark on the file.
+    /// Adds a warning about the file.
     pub(super) fn warn(&mut self, warning: String) {
         self.warnings.push(warning);
     }
 
-    /// The history; an `Err` names the line if operations lack processes and these can't be derived, or if nobody can know in
-    /// what order the events were.
+    /// Normalizes the events, and returns the history and the warnings. Fails if missing processes cannot be inferred
+    /// or if the order of events is ambiguous.
     pub(super) fn finish(mut self, shared: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
         self.flush_transactions(shared).map_err(|(line, reason)| FormatError { line, reason })?;
         if let Some(line) = self.result_classifier.first_read_without_value() {
@@ -225,7 +226,8 @@ impl Importer {
         Ok((History { events: self.events }, self.warnings))
     }
 
-    /// Appends the transactions that rows made. Without any times only the order of each process counts.
+    /// Appends the assembled transactions to the history. If the file has no timestamps, only the order within each
+    /// process is meaningful.
     fn flush_transactions(&mut self, shared: &mut ReadContext) -> Result<(), (u64, String)> {
         let steps = std::mem::take(&mut self.transactions);
         let are_timed = steps.has_timestamps();
@@ -241,7 +243,7 @@ impl Importer {
         Ok(())
     }
 
-    /// Puts the events in the order of their times, or else of their indices, if the file's own can't be the real one.
+    /// Sorts the events by time, or by index if times are missing, when the file order cannot be the real order.
     fn resolve_order(&mut self, shared: &mut ReadContext) -> Result<(), FormatError> {
         let time = |event: &Event| event.time.as_nanos();
         let index = |event: &Event| u128::from(event.index);
@@ -264,7 +266,7 @@ impl Importer {
             shared.sorted_by_time = self.resolve_order_conflict(conflict, time, "time")?;
             return Ok(());
         }
-        // indices may repeat and run back as they like, but not begin anew with another log
+        // Indices may repeat or go backward. They only matter if they restart at the beginning of another log.
         match order::find_order_conflict(&self.events, index) {
             Some(OrderConflict::Concatenated(position) | OrderConflict::PossiblyConcatenated(position))
                 if !self.has_missing_index =>
@@ -275,7 +277,7 @@ impl Importer {
         }
     }
 
-    /// Sorts the events by `clock` where the file is made of several logs; says whether it did.
+    /// Sorts the events by `clock` if the file is a concatenation of logs. Returns whether the events were sorted.
     fn resolve_order_conflict(
         &mut self,
         conflict: OrderConflict,
@@ -286,14 +288,14 @@ impl Importer {
         | OrderConflict::PossiblyConcatenated(position)
         | OrderConflict::Unordered(position)) = conflict;
         if self.is_jepsen && matches!(conflict, OrderConflict::Unordered(_)) {
-            // one recorder wrote it, whatever its clock did
+            // Jepsen has a single recorder, so the file order is correct even if the clock went backward.
             let line = self.lines.line_of(position);
             self.warnings
                 .push(format!("line {line} has an earlier time than preceding lines; using the order of the lines"));
             return Ok(false);
         }
         let (order, is_ambiguous) = order::sort_by_clock(&self.events, &clock);
-        // times may be equal, but not numbers that one counter gave
+        // Timestamps can be equal, but indices from a single counter cannot.
         let has_duplicate_index = field_name == "index"
             && order.windows(2).any(|pair| self.events[pair[0]].index == self.events[pair[1]].index);
         let line = self.lines.line_of(position);
@@ -325,7 +327,7 @@ impl Importer {
         self.events = order.iter().filter_map(|position| events[*position].take()).collect();
     }
 
-    /// Events keep the index by which their file names them, if it counts upwards; else it is their place.
+    /// Keeps the indices from the file if they are strictly increasing. Otherwise, numbers the events by position.
     fn normalize_indices(&mut self, shared: &mut ReadContext) {
         if self.has_missing_index || !self.events.is_sorted_by(|a, b| a.index < b.index) {
             for (index, event) in (0..).zip(&mut self.events) {
@@ -335,7 +337,7 @@ impl Importer {
         shared.final_from = self.first_final_position.map(|position| self.events[position].index);
     }
 
-    /// Gives times their unit, and makes those since 1970 count from the first event.
+    /// Scales the times by their inferred unit, and makes Unix times relative to the first event.
     fn normalize_times(&mut self) {
         let times = || self.events.iter().map(|event| event.time).filter(|time| !time.is_zero());
         let (Some(first), Some(last), false) = (times().min(), times().max(), self.is_jepsen) else { return };
@@ -348,15 +350,15 @@ impl Importer {
     }
 }
 
-/// No run lasts that long.
+/// An upper bound on the length of a run. A larger first timestamp must be a Unix time.
 pub(super) const MAX_RUN_DURATION: Duration = Duration::from_hours(10 * 365 * 24);
 
-/// What is too long to be one becomes the longest.
+/// Converts nanoseconds to a `Duration`, saturating on overflow.
 pub(super) fn saturating_duration(nanoseconds: u128) -> Duration {
     i128::try_from(nanoseconds).ok().and_then(checked_duration).unwrap_or(Duration::MAX)
 }
 
-/// The steps of an operation on logs and, as one more, the keys that changed hands meanwhile.
+/// Appends a `rebalance` step to a log operation. The step lists the keys that were reassigned during the operation.
 fn with_rebalances(value: Value, rebalances: &Value) -> Value {
     let (Value::List(steps), Some(entries)) = (&value, rebalances.as_list()) else { return value };
     let keys = entries.iter().filter_map(|entry| entry.as_map()?.get(&Value::text("keys"))?.as_list());
@@ -368,7 +370,7 @@ fn with_rebalances(value: Value, rebalances: &Value) -> Value {
     Value::list(steps.iter().cloned().chain([step]))
 }
 
-/// A name or an error in words.
+/// Converts a node name or an error to text. Returns `None` for nil.
 fn to_optional_text(value: Value, shared: &mut ReadContext) -> Option<Arc<str>> {
     match value {
         Value::Nil => None,
@@ -377,7 +379,7 @@ fn to_optional_text(value: Value, shared: &mut ReadContext) -> Option<Arc<str>> 
     }
 }
 
-/// What is no time from 0 on is none.
+/// Converts nanoseconds to a `Duration`. Returns `None` if the value is negative or too large.
 fn checked_duration(nanoseconds: i128) -> Option<Duration> {
     const NANOS_PER_SEC: i128 = 1_000_000_000;
     let subsec_nanos = u32::try_from(nanoseconds.rem_euclid(NANOS_PER_SEC)).ok()?;

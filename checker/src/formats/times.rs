@@ -1,24 +1,32 @@
-//! Times as others write them: nanoseconds as Jepsen, seconds and milliseconds since 1970, fractions of seconds, and
-//! ISO 8601. They order logs that were joined, and are else for people.
+//! Parses third-party timestamps: Jepsen's nanoseconds, Unix seconds and milliseconds, fractional seconds, and ISO
+//! 8601.
+//!
+//! Timestamps are used to order concatenated logs. Otherwise, they are only informational.
 
 use std::time::Duration;
 
 use super::decimal::parse_decimal;
 use crate::Value;
 
-/// Reads the times of one file. A list of a time and text is that time and what has passed since, or with a minus until then. Of numbers without a unit nobody knows before the last one which they are in: until then they
-/// are taken for seconds, which keeps their order and all their digits.
+/// Parses the timestamps of one file.
+///
+/// A `[time, offset]` list means `time` plus the offset, which is text and may be negative.
+///
+/// The unit of unitless numbers cannot be inferred until the whole file has been read. Until then they are treated as
+/// seconds, which preserves their order and all of their digits.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TimestampParser {
-    /// The power of ten that makes nanoseconds of a number, where the file or its format says it.
+    /// The power of ten that converts a number to nanoseconds, if the file or its format specifies a unit.
     pub(super) unit: Option<i32>,
-    /// Whether some number had to be taken for seconds; and whether one is no whole number of them.
+    /// Whether any unitless number was provisionally treated as seconds.
     has_unitless_times: bool,
+    /// Whether any unitless number has a fractional part.
     has_fraction: bool,
-    /// The last time of a day that came without its date, and the days before it.
+    /// The most recent timestamp that had no date, including the days that had elapsed before it.
     last_time_of_day: i128,
     elapsed_days: i128,
-    /// The one date of which nobody knows which part is the month: where all have it, it does not matter.
+    /// The one date so far whose day and month could be swapped. The ambiguity is harmless as long as there is only one
+    /// such date.
     ambiguous_date: Option<Box<str>>,
 }
 
@@ -27,12 +35,12 @@ const NANOS_PER_SEC: u128 = 1_000_000_000;
 const NANOS_PER_DAY: i128 = 86_400_000_000_000;
 
 impl TimestampParser {
-    /// A clock whose numbers are in units of ten to that power of nanoseconds.
+    /// Creates a parser for numbers in units of 10^`unit` nanoseconds.
     pub(super) fn with_unit(unit: i32) -> TimestampParser {
         TimestampParser { unit: Some(unit), ..TimestampParser::default() }
     }
 
-    /// Nanoseconds since whatever the file counts from; `None` if it is no time.
+    /// Parses a timestamp into nanoseconds since the file's epoch. Returns `None` if the value is not a timestamp.
     pub(super) fn parse_nanos(&mut self, time: &Value) -> Option<i128> {
         match time {
             Value::Int(n) => {
@@ -45,7 +53,7 @@ impl TimestampParser {
                 let text = text.trim();
                 let is_number = text.starts_with(|first: char| first.is_ascii_digit())
                     && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'.' | b',' | b'e' | b'E' | b'+' | b'-'));
-                // spreadsheets of half of the world write 0,5
+                // Spreadsheets in many locales use a decimal comma, as in `0,5`.
                 if is_number {
                     return self.parse_scaled(&text.replacen(',', ".", 1));
                 }
@@ -64,7 +72,8 @@ impl TimestampParser {
         }
     }
 
-    /// Learns the unit of all numbers from this one, if nobody has said it. Whole numbers that count from no date tell none.
+    /// Infers the file's time unit from `time` if no unit is known yet, and returns whether the unit is now known. An
+    /// integer that is not a Unix time does not reveal its unit.
     pub(super) fn infer_unit(&mut self, time: &Value) -> bool {
         let text = super::decimal::numeric_text(time);
         let integer_part = text.as_deref().and_then(|text| parse_decimal(text, 0)).unwrap_or_default();
@@ -77,7 +86,7 @@ impl TimestampParser {
         self.unit.is_some()
     }
 
-    /// A date as ISO 8601 has it or as spreadsheets do: `5/13/2024 1:00:00 PM` too.
+    /// Parses a date and time in ISO 8601 format, or in a spreadsheet format such as `5/13/2024 1:00:00 PM`.
     fn parse_datetime(&mut self, text: &str) -> Option<i128> {
         let (text, half_of_day) = strip_am_pm(text);
         let text = match text.split_once(' ').filter(|(date, _)| date.contains('/') && !date.starts_with("20")) {
@@ -87,11 +96,11 @@ impl TimestampParser {
         let time = parse_iso_8601(text)?;
         let Some(half_of_day) = half_of_day else { return Some(time) };
         let hour = time.rem_euclid(NANOS_PER_DAY) / (NANOS_PER_DAY / 24);
-        // twelve comes before one
+        // On a 12-hour clock, hour 12 is the first hour of each half of the day.
         (1..=12).contains(&hour).then(|| time + (half_of_day - i128::from(hour == 12)) * (NANOS_PER_DAY / 2))
     }
 
-    /// The date with its parts in the order of ISO 8601. With a time of twelve hours the month comes first.
+    /// Converts a slash-separated date to ISO 8601 order. If the time has AM or PM, the month is assumed to come first.
     fn normalize_slash_date(&mut self, date: &str, is_american: bool) -> Option<String> {
         let parts: Vec<&str> = date.split('/').collect();
         let [first, second, year] = parts[..] else { return None };
@@ -106,7 +115,7 @@ impl TimestampParser {
         Some(format!("{year}-{month:02}-{day:02}"))
     }
 
-    /// A time of the day, of a run that may go on after midnight.
+    /// Converts a time of day to an increasing timestamp for runs that continue past midnight.
     fn adjust_for_midnight(&mut self, time: i128) -> i128 {
         let now = time + self.elapsed_days * NANOS_PER_DAY;
         let is_next_day = now + NANOS_PER_DAY / 2 < self.last_time_of_day;
@@ -124,8 +133,10 @@ impl TimestampParser {
         Some(nanoseconds)
     }
 
-    /// What to divide all times by, of which these are the first and the last: numbers in this century are seconds,
-    /// milliseconds, microseconds or nanoseconds since 1970, a fraction is one of seconds, and anything else is in nanoseconds.
+    /// Returns the divisor that converts the provisional times to their real unit, given the first and last times.
+    ///
+    /// Numbers that are plausible dates are Unix times in seconds, milliseconds, microseconds or nanoseconds.
+    /// Fractional numbers are seconds. All other numbers are nanoseconds.
     pub(super) fn divisor(&self, first: Duration, last: Duration) -> u128 {
         if !self.has_unitless_times {
             return 1;
@@ -140,12 +151,12 @@ impl TimestampParser {
     }
 }
 
-/// The whole number that `text` stands for, also where a spreadsheet wrote it with a point or an exponent.
+/// Parses an integer, even if a spreadsheet wrote it with a decimal point or an exponent.
 pub(super) fn parse_integer(text: &str) -> Option<i128> {
     parse_decimal(text, 0).filter(|n| parse_decimal(text, 9) == n.checked_mul(1_000_000_000))
 }
 
-/// The time without `AM` or `PM` behind it, and which half of the day that is.
+/// Strips an `AM` or `PM` suffix. Returns the remaining text, and 0 for AM or 1 for PM.
 fn strip_am_pm(text: &str) -> (&str, Option<i128>) {
     let suffixes = [("am", 0), ("pm", 1), ("a.m.", 0), ("p.m.", 1)];
     let try_strip = |(name, half): (&str, i128)| {
@@ -156,8 +167,10 @@ fn strip_am_pm(text: &str) -> (&str, Option<i128>) {
     suffixes.into_iter().find_map(try_strip).unwrap_or((text, None))
 }
 
-/// Nanoseconds since 1970, or since midnight where there is no date: `2024-05-01T12:00:00.5+02:00`, `2024-05-01 12:00`,
-/// `01.05.2024 12:00:00` or `12:00:01`. Dates with their parts in an order that has to be guessed are none.
+/// Parses a timestamp into nanoseconds since the Unix epoch, or since midnight if it has no date.
+///
+/// Accepts `2024-05-01T12:00:00.5+02:00`, `2024-05-01 12:00`, `01.05.2024 12:00:00` and `12:00:01`. Rejects dates whose
+/// field order is ambiguous.
 fn parse_iso_8601(text: &str) -> Option<i128> {
     let (date, time) = match text.split_once(['T', ' ']) {
         Some((date, time)) => (Some(date), time.trim()),
@@ -186,11 +199,12 @@ fn parse_iso_8601(text: &str) -> Option<i128> {
     Some(i128::from(seconds) * 1_000_000_000 + fraction)
 }
 
-/// The days since 1970 (Howard Hinnant, "chrono-Compatible Low-Level Date Algorithms", `days_from_civil`).
+/// Parses a date into days since the Unix epoch (Howard Hinnant, "chrono-Compatible Low-Level Date Algorithms",
+/// `days_from_civil`).
 fn days_since_epoch(date: &str) -> Option<i64> {
     let parts: Vec<&str> = date.split(['-', '/', '.']).collect();
     let [first, month, last] = parts[..] else { return None };
-    // a point stands between the parts only where the day comes first
+    // Dates that are separated by dots start with the day.
     let (year, day) = if date.contains('.') { (last, first) } else { (first, last) };
     if year.len() != 4 {
         return None;
@@ -205,7 +219,7 @@ fn days_since_epoch(date: &str) -> Option<i64> {
     Some(era * 146_097 + year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year - 719_468)
 }
 
-/// `Z`, `+02:00`, `+0200` or `+02` in seconds.
+/// Parses a UTC offset (`Z`, `+02:00`, `+0200` or `+02`) into seconds.
 fn offset_seconds(text: &str) -> Option<i64> {
     if text == "Z" {
         return Some(0);
@@ -218,7 +232,7 @@ fn offset_seconds(text: &str) -> Option<i64> {
 
 fn parse_digits(digits: &str, max_len: usize) -> Option<i64> {
     let is_valid = !digits.is_empty() && digits.len() <= max_len && digits.bytes().all(|byte| byte.is_ascii_digit());
-    // only the fraction of a second is longer, and only its form is asked for
+    // Only fractional seconds can exceed 18 digits, and for those the caller only checks the syntax.
     is_valid.then(|| digits.get(..digits.len().min(18)).and_then(|digits| digits.parse().ok())).flatten()
 }
 
@@ -279,7 +293,7 @@ mod tests {
         assert_parses_to(&["5/1/2024 12:30:00 AM"], &[noon.map(|noon| noon - 41_400_000_000_000)]);
         let may_13_noon = Some(1_715_601_600_000_000_000);
         assert_parses_to(&["5/13/2024 12:00:00", "13/05/2024 12:00:00"], &[may_13_noon; 2]);
-        // the second shows that the first was a guess
+        // A second ambiguous date is rejected, because the order of day and month now matters.
         let is_parsed: Vec<bool> = {
             let mut clock = TimestampParser::default();
             let dates = ["5/1/2024 12:00:00", "5/1/2024 12:00:01", "6/1/2024 12:00:00"];

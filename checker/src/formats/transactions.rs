@@ -1,4 +1,4 @@
-//! What the formats of bare transactions share: sessions of transactions of reads and writes, without any real time.
+//! Shared code for the formats that only list sessions of read/write transactions, without timestamps.
 
 use std::collections::BTreeSet;
 use std::mem::size_of;
@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::cursor::ReadContext;
 use crate::{Actor, Event, History, Kind, Value};
 
-/// A read or a write of a transaction, as Elle calls it.
+/// A single read or write in a transaction. Elle calls this a micro-operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct MicroOp {
     pub(super) write: bool,
@@ -15,21 +15,23 @@ pub(super) struct MicroOp {
     pub(super) value: Value,
 }
 
-/// A transaction of a session.
+/// A transaction in a session.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Transaction {
     pub(super) steps: Vec<MicroOp>,
     pub(super) aborted: bool,
 }
 
-/// What one takes while it is read and as two values of two events.
+/// The estimated memory for one micro-operation, both during parsing and as a value in the invocation and the
+/// completion.
 pub(super) const MICRO_OP_BYTES: usize = size_of::<MicroOp>() + 10 * size_of::<Value>();
 
-/// What is said of [`assume_initial_zero`].
+/// The warning that [`assume_initial_zero`] returns.
 pub(super) const INITIAL_ZERO_WARNING: &str =
     "0 was read from a key that it was never written to; assuming that 0 is the initial value";
 
-/// Makes nothing of every 0 that was read from a key and that nobody wrote to it: there keys begin at 0. Says so.
+/// Treats 0 as the initial value of every key to which 0 was never written, by replacing reads of 0 with nil. Returns a
+/// warning if any read was changed.
 pub(super) fn assume_initial_zero(sessions: &mut [(u64, Vec<Transaction>)]) -> Option<String> {
     const ZERO: Value = Value::Int(0);
     let steps = sessions.iter().flat_map(|(_, transactions)| transactions).flat_map(|transaction| &transaction.steps);
@@ -46,7 +48,7 @@ pub(super) fn assume_initial_zero(sessions: &mut [(u64, Vec<Transaction>)]) -> O
     has_changed.then(|| INITIAL_ZERO_WARNING.to_owned())
 }
 
-/// A whole number, or else the word itself.
+/// Parses a token as an integer if possible, and as text otherwise.
 pub(super) fn parse_token(text: &str, shared: &mut ReadContext) -> Value {
     let text = text.trim();
     match text.parse() {
@@ -58,8 +60,8 @@ pub(super) fn parse_token(text: &str, shared: &mut ReadContext) -> Value {
     }
 }
 
-/// The history of `sessions`, one after the other: each transaction is an invocation and its completion, each session a
-/// process of its number.
+/// Builds a history that lists the sessions one after another. Each session becomes the process with the same number,
+/// and each transaction becomes an invocation and a completion.
 pub(super) fn build_history(
     sessions: Vec<(u64, Vec<Transaction>)>,
     shared: &mut ReadContext,

@@ -1,31 +1,31 @@
-//! gzip, unpacked as far as it can hold a history. A few megabytes may unpack to any size: who made them for that is refused
-//! before much is read.
+//! Decompresses gzip input with size limits. A few megabytes can expand to an arbitrary size, so a decompression bomb
+//! is rejected before much of it is read.
 
 use std::io::{self, BufRead, Read};
 
 use flate2::bufread::MultiGzDecoder;
 
-/// So little is unpacked however small it was.
+/// Output up to this size is allowed regardless of the compression ratio.
 const RATIO_EXEMPT_BYTES: u64 = 16 << 20;
 
-/// How much is unpacked of a file that is packed with gzip, before it is taken for one that was made to fill a disk.
+/// The limits on decompressing a gzip file. A file that exceeds them is rejected as a decompression bomb.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DecompressionLimits {
-    /// The most bytes.
+    /// The maximum decompressed size, in bytes.
     pub most_bytes: u64,
-    /// How many times as long as packed it may be.
+    /// The maximum ratio of the decompressed size to the compressed size.
     pub most_times: u64,
 }
 
 impl Default for DecompressionLimits {
-    /// 64 GiB, and 500 times. Histories become ten to thirty times as long, and sets that are polled again and again some
-    /// hundred times; one byte repeated for ever a thousand times.
+    /// Allows 64 GiB and a ratio of 500. Typical histories have a ratio of 10 to 30, and histories that repeatedly read
+    /// a set have a ratio of a few hundred. A single repeated byte has a ratio of about 1,000.
     fn default() -> DecompressionLimits {
         DecompressionLimits { most_bytes: 64 << 30, most_times: 500 }
     }
 }
 
-/// What a packed file becomes; an `Err` where that is no history any more.
+/// A gzip decoder that returns an error once its output exceeds the limits.
 pub(super) struct LimitedGzDecoder<R> {
     decoder: MultiGzDecoder<CountingReader<R>>,
     output_bytes: u64,
@@ -59,7 +59,7 @@ impl<R: BufRead> Read for LimitedGzDecoder<R> {
     }
 }
 
-/// Bytes, counted as they are taken.
+/// A reader that counts the bytes consumed from it.
 struct CountingReader<R> {
     inner: R,
     consumed_bytes: u64,
@@ -114,7 +114,7 @@ mod tests {
         encoder.finish().unwrap()
     }
 
-    /// How much was read, and why no more.
+    /// Decompresses `compressed`. Returns the number of bytes read and the error, if any.
     fn decompress(compressed: &[u8], limits: DecompressionLimits) -> (usize, Option<String>) {
         let mut bytes = Vec::new();
         let result = LimitedGzDecoder::new(compressed, limits).read_to_end(&mut bytes);

@@ -1,20 +1,20 @@
-//! UTF-16 with its mark, as spreadsheets and PowerShell save text, read as UTF-8.
+//! Transcodes UTF-16 to UTF-8. Spreadsheets and PowerShell save text as UTF-16 with a byte order mark.
 
 use std::io::{self, BufRead, Read};
 
-/// What UTF-16 begins with, the lower byte of each unit first.
+/// The byte order mark of little-endian UTF-16.
 pub(super) const LITTLE_ENDIAN_MARK: [u8; 2] = [0xff, 0xfe];
-/// The same with the higher byte first.
+/// The byte order mark of big-endian UTF-16.
 pub(super) const BIG_ENDIAN_MARK: [u8; 2] = [0xfe, 0xff];
 
-/// Units that are decoded at a time.
+/// The number of code units that are decoded at a time.
 const CHUNK_UNITS: usize = 4096;
 
-/// The text as UTF-8, its mark included.
+/// A reader that converts UTF-16 to UTF-8, including the byte order mark.
 pub(super) struct Utf16Reader<R> {
     inner: R,
     decode_unit: fn([u8; 2]) -> u16,
-    /// The first half of a pair, whose second comes next.
+    /// A high surrogate whose low surrogate is in the next chunk.
     pending_surrogate: Option<u16>,
     decoded: io::Cursor<Vec<u8>>,
 }
@@ -55,7 +55,7 @@ impl<R: BufRead> Read for Utf16Reader<R> {
             return Ok(bytes_read);
         }
         self.decode_more()?;
-        // only half of a pair may have come
+        // The chunk may have contained only a high surrogate.
         if self.decoded.get_ref().is_empty() && self.pending_surrogate.is_some() {
             self.decode_more()?;
         }

@@ -1,4 +1,7 @@
-//! What the answers of others mean: some tell only then what was written, some say `OK`, and some write a number as text.
+//! Normalizes the responses in third-party histories.
+//!
+//! Some clients report the written value only on completion, some return an acknowledgment such as `OK`, and some
+//! return numbers as strings.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -6,7 +9,7 @@ use std::sync::Arc;
 use super::responses::{self, Response};
 use crate::{Actor, Event, Kind, Value};
 
-/// Operations whose value is what they are given.
+/// The operations whose value is their argument rather than their result.
 const OPS_WITH_ARGUMENT: [&str; 11] =
     ["write", "cas", "add", "inc", "increment", "enqueue", "push", "put", "append", "set", "broadcast"];
 
@@ -110,9 +113,11 @@ fn interpret_responses(events: &mut [Event]) -> Option<String> {
     })
 }
 
-/// Gives an invocation without a value the one with which it was answered, as Knossos does: some clients learn only then
-/// what they wrote. One that has a value keeps it, and so does a transaction that only writes and was answered with nothing.
-/// Returns what was assumed.
+/// Reconciles the values of invocations and their completions. Returns a warning for each assumption made.
+///
+/// An invocation without a value takes the value of its completion, as in Knossos, because some clients only learn on
+/// completion which value they wrote. An invocation that has a value keeps it. A write-only transaction that returned
+/// nothing also keeps the value of its invocation.
 pub(super) fn reconcile_values(events: &mut [Event]) -> Vec<String> {
     let doubtful_warning = interpret_responses(events);
     let (mut open, mut backfilled, mut ignored_response) = (BTreeMap::new(), None, None);
@@ -133,7 +138,7 @@ pub(super) fn reconcile_values(events: &mut [Event]) -> Vec<String> {
                 events[position].value = argument.clone();
             }
         } else if &*event.f == "cas" && *response == Value::Bool(false) {
-            // it was not the expected value, so nothing was set
+            // The register did not hold the expected value, so the CAS had no effect.
             (events[position].kind, events[position].value) = (Kind::Fail, argument.clone());
         } else if response.is_nil() || response == argument || response.as_refused().is_some() {
         } else if argument.is_nil() {
@@ -163,21 +168,21 @@ fn only_writes(steps: &Value) -> bool {
     steps.as_list().is_some_and(|steps| steps.iter().all(is_write))
 }
 
-/// Whether both are tuples, of which the answer names another key: that is no word for `done`.
+/// Returns whether both values are `[key, value]` pairs with different keys. Such a response is not an acknowledgment.
 fn has_different_key(argument: &Value, response: &Value) -> bool {
     matches!((argument.as_list(), response.as_list()), (Some([key, _]), Some([other, _])) if key != other)
 }
 
-/// Whether the answer is the pair of a key that was asked to grow and its new number.
+/// Returns whether the response is a `[key, count]` pair for the key that was incremented.
 fn is_increment_result(argument: &Value, response: &Value) -> bool {
     matches!(response.as_list(), Some([key, Value::Int(_)]) if key == argument)
 }
 
-/// As many items of a list are looked at to learn what all are.
+/// The number of list items that are inspected to infer the type of all items.
 const SAMPLE_SIZE: usize = 4;
 
-/// Makes one value of a number and its digits as text, where one is only ever given and the other only ever answered: some
-/// clients and spreadsheets write one, some the other. Says so.
+/// Treats `5` and `"5"` as the same value if requests use only one form and responses use the other. Clients and
+/// spreadsheets differ in which form they write. Returns a warning if values were converted.
 pub(super) fn unify_quoted_numbers(events: &mut [Event]) -> Option<String> {
     let is_client_event = |event: &&Event| matches!(event.process, Actor::Process(_));
     if !events.iter().filter(is_client_event).any(|event| contains_quoted_integer(&event.value)) {
@@ -206,7 +211,7 @@ pub(super) fn unify_quoted_numbers(events: &mut [Event]) -> Option<String> {
     ))
 }
 
-/// The whole numbers among some values, by how they are written.
+/// The integers found in a set of values, grouped by whether they are written as numbers or as strings.
 #[derive(Default)]
 struct IntegerForms {
     numbers: BTreeSet<i64>,
@@ -225,7 +230,7 @@ impl IntegerForms {
     }
 }
 
-/// Whether this is a whole number as text.
+/// Returns whether `value` is an integer written as a string.
 pub(super) fn is_quoted_integer(value: &Value) -> bool {
     value.as_text().and_then(parse_canonical_int).is_some()
 }
@@ -239,7 +244,7 @@ fn contains_quoted_integer(value: &Value) -> bool {
     }
 }
 
-/// The number that reads back as `text`.
+/// Parses `text` as an integer, but only if formatting the integer gives `text` again.
 fn parse_canonical_int(text: &str) -> Option<i64> {
     if !text.starts_with(|first: char| first.is_ascii_digit() || first == '-') {
         return None;
@@ -247,7 +252,7 @@ fn parse_canonical_int(text: &str) -> Option<i64> {
     text.parse().ok().filter(|n: &i64| n.to_string() == text)
 }
 
-/// The value with whole numbers in it as numbers, or else as text.
+/// Returns `value` with all of its integers converted to numbers if `to_numbers` is set, or to strings otherwise.
 pub(super) fn convert_integers(value: &Value, to_numbers: bool) -> Value {
     match value {
         Value::Text(text) if to_numbers => parse_canonical_int(text).map_or_else(|| value.clone(), Value::Int),

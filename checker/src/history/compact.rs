@@ -1,8 +1,8 @@
-//! A history in columns: the same events as in a [`History`], in a tenth of the memory.
+//! A columnar history, which holds the same events as a [`History`] in about a tenth of the memory.
 //!
-//! Most events differ from their neighbours in little more than a value. A column that holds the same in every row (the node
-//! where none is known, the key where there is one object) takes nothing, and what has no place in the columns is kept as
-//! the event that it is.
+//! Neighboring events usually differ in little more than their value. A column that is empty in every row takes no
+//! memory. Examples are the node if it is unknown, and the key if there is only one object. An event that does not fit
+//! the columns is stored as a full `Event`.
 
 mod cells;
 mod size;
@@ -18,41 +18,42 @@ pub use crate::compat::in_history_compact::*;
 use crate::history::Events;
 use crate::{Actor, Event, History, Kind};
 
-/// The events of a run, in the order in which they were recorded.
+/// The events of a run in columnar form, in the order in which they were recorded.
 #[derive(Clone, Debug, Default)]
 pub struct CompactHistory {
     pub(crate) cells: CellStore,
     rows: Vec<Row>,
     values: Column<Cell>,
     keys: Column<Cell>,
-    /// In nanoseconds.
+    /// The time of each event, in nanoseconds.
     times: Column<u64>,
-    /// How far each index is from the event's position.
+    /// The difference between each event's index and its position.
     index_offsets: Column<u64>,
-    /// One more than the number of the node's name.
+    /// The interned ID of each event's node name plus one, or 0 if the event has no node.
     nodes: Column<u32>,
-    /// The numbers of errors, by position.
+    /// The position and interned error text of each event that has an error, sorted by position.
     errors: Vec<(u32, u32)>,
-    /// Events of somebody else than a client, and those with numbers that are too large for a column.
+    /// The events that do not fit the columns, with their positions. These are non-client events and events with very
+    /// large numbers.
     overflow_events: Vec<(u32, Event)>,
 }
 
-/// What differs from event to event in any history.
+/// The fields that vary between events in every history.
 #[derive(Clone, Copy, Debug)]
 struct Row {
     process: u32,
-    /// The number of the operation's name and, in the lowest two bits, the kind.
+    /// The interned ID of the operation name in the upper 30 bits, and the event type in the lowest two bits.
     f_and_kind: u32,
 }
 
-/// The process of an event among the others.
+/// The process number that marks a row whose event is stored outside the columns.
 const OVERFLOW_PROCESS: u32 = u32::MAX;
-/// How many names of operations rows can hold.
+/// The maximum number of operation name IDs that a row can represent.
 const MAX_NAME_IDS: u32 = 1 << 30;
 
 const KINDS: [Kind; 4] = [Kind::Invoke, Kind::Ok, Kind::Fail, Kind::Info];
 
-/// A client's event in the words of the columns.
+/// A client event encoded as column values, with strings replaced by interned IDs.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct EncodedEvent {
     pub(crate) index: u64,
@@ -67,12 +68,12 @@ pub(crate) struct EncodedEvent {
 }
 
 impl CompactHistory {
-    /// How many events there are.
+    /// Returns the number of events.
     pub fn len(&self) -> usize {
         self.rows.len()
     }
 
-    /// Whether there is none.
+    /// Returns whether the history has no events.
     pub fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }
@@ -121,14 +122,14 @@ impl CompactHistory {
         }
     }
 
-    /// The event at a position, which there has to be.
+    /// Returns the event at position `position`. Panics if the position is out of range.
     pub fn event(&self, position: usize) -> Event {
         let mut event = Event::placeholder();
         self.decode_into(position, &mut event);
         event
     }
 
-    /// Makes the event at a position of another one, of which most can stay.
+    /// Overwrites `event` with the event at position `position`, reusing its operation name if that is unchanged.
     #[inline]
     fn decode_into(&self, position: usize, event: &mut Event) {
         let row = self.rows[position];
@@ -154,7 +155,8 @@ impl CompactHistory {
         find_by_position(&self.overflow_events, position).expect("the value was stored earlier")
     }
 
-    /// About the memory that it takes, those of its events that are kept whole apart.
+    /// Returns the approximate memory use in bytes, excluding the heap data of events that are stored outside the
+    /// columns.
     pub(crate) fn memory_bytes(&self) -> usize {
         let column_bytes = self.values.memory_bytes()
             + self.keys.memory_bytes()
@@ -164,18 +166,18 @@ impl CompactHistory {
         size_of_val(&*self.rows) + column_bytes + self.nodes.memory_bytes() + sparse_bytes + self.cells.memory_bytes()
     }
 
-    /// All events as a history.
+    /// Converts all events to a [`History`].
     pub fn history(&self) -> History {
         History { events: (0..self.len()).map(|position| self.event(position)).collect() }
     }
 
-    /// The kind of a client's event in the columns.
+    /// Returns the type of the event at position `position`, or `None` if the event is stored outside the columns.
     pub(crate) fn kind(&self, position: usize) -> Option<Kind> {
         let row = self.rows[position];
         (row.process != OVERFLOW_PROCESS).then(|| KINDS[row.f_and_kind as usize & 3])
     }
 
-    /// The number of the name of the operation at a position, which is a client's.
+    /// Returns the interned operation name of the event at position `position`, which must be stored in the columns.
     pub(crate) fn f(&self, position: usize) -> u32 {
         self.rows[position].f_and_kind >> 2
     }
@@ -225,7 +227,7 @@ impl Events for CompactHistory {
     }
 }
 
-/// A column that grows only up to its last cell that is not 0.
+/// A column that only stores cells up to its last nonzero cell.
 #[derive(Clone, Debug, Default)]
 struct Column<T>(Vec<T>);
 

@@ -1,7 +1,8 @@
-//! What is wrong with a history before any checker asks what it means.
+//! Checks that a history is well formed before any checker interprets it.
 //!
-//! Our own formats are linted strictly: what fails is not checked. In imported ones only what can't be paired into
-//! operations is an error, because the files of the field reuse process numbers and count as they like.
+//! Native formats are linted strictly, and a history that fails is not checked. In an imported history, the only errors
+//! are events that cannot be paired into operations, because real-world files reuse process numbers and have arbitrary
+//! indices.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -11,12 +12,12 @@ pub use crate::compat::in_history_lint::*;
 use crate::excerpt::truncate_for_display;
 use crate::{Actor, Event, History, Kind, Value};
 
-/// One thing that is wrong, and where.
+/// A problem with one event of a history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     /// The index of the event.
     pub index: u64,
-    /// What is wrong, in words.
+    /// A description of the problem.
     pub message: String,
 }
 
@@ -26,16 +27,16 @@ impl fmt::Display for Finding {
     }
 }
 
-/// What a lint found, each in the order of the history.
+/// The results of linting a history. Each list is in history order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
-    /// What forbids any check.
+    /// The problems that prevent the history from being checked.
     pub errors: Vec<Finding>,
-    /// What a reader should know.
+    /// The problems that do not prevent checking.
     pub warnings: Vec<Finding>,
 }
 
-/// Lints a history of our own: every finding is an error.
+/// Lints a history in a native format. Every finding is an error.
 pub fn lint_native(history: &History) -> Report {
     let (mut errors, irregularities) = collect_findings(history);
     errors.extend(irregularities);
@@ -43,7 +44,7 @@ pub fn lint_native(history: &History) -> Report {
     Report { errors: strip_positions(errors), warnings: Vec::new() }
 }
 
-/// Lints an imported history: only what can't be paired is an error.
+/// Lints an imported history. Only events that cannot be paired are errors.
 pub fn lint_imported(history: &History) -> Report {
     let (errors, warnings) = collect_findings(history);
     Report { errors: strip_positions(errors), warnings: strip_positions(warnings) }
@@ -56,7 +57,7 @@ fn strip_positions(findings: Vec<PositionedFinding>) -> Vec<Finding> {
     findings.into_iter().map(|(_, finding)| finding).collect()
 }
 
-/// What can't be paired; and what is wrong besides.
+/// Returns the findings about events that cannot be paired, and the remaining findings.
 fn collect_findings(history: &History) -> (Vec<PositionedFinding>, Vec<PositionedFinding>) {
     let mut unpairable = Vec::new();
     let mut irregularities = Vec::new();
@@ -98,7 +99,7 @@ fn collect_findings(history: &History) -> (Vec<PositionedFinding>, Vec<Positione
     (unpairable, irregularities)
 }
 
-/// What is wrong with a completion that is not of the operation that was invoked. A completion may leave out the key.
+/// Returns a message if the completion does not match the invocation. A completion may omit the key.
 fn describe_mismatch(invocation: &Event, completion: &Event) -> Option<String> {
     let (index, key) = (invocation.index, &completion.key);
     if completion.f != invocation.f {
@@ -122,7 +123,8 @@ fn describe_mismatch(invocation: &Event, completion: &Event) -> Option<String> {
     })
 }
 
-/// The first answer that is none to what was asked, in a history whose events may else be fragments.
+/// Returns the first completion that does not match its invocation, or `None` if the history cannot be paired. This is
+/// the lint for models whose histories may be incomplete.
 pub fn first_mismatched_completion(history: &History) -> Option<Finding> {
     let operations = history.operations().ok()?;
     operations.iter().find_map(|operation| {
@@ -135,8 +137,10 @@ pub fn first_mismatched_completion(history: &History) -> Option<Finding> {
 /// The names of the steps of transactions.
 const MICRO_OP_NAMES: [&str; 7] = ["r", "w", "append", "read", "write", "send", "poll"];
 
-/// Whether `response` has the steps and keys of what was asked, where these are a transaction's or a tuple
-/// `[key value]`'s. An answer that is left out would hide what the transaction wrote.
+/// Returns whether `response` has the same steps and keys as the request, if the request is a transaction or a
+/// `[key value]` tuple.
+///
+/// A nil response to a transaction does not match, because it would hide the transaction's writes.
 fn response_matches_request(f: &str, request: &Value, response: &Value) -> bool {
     let Some(request) = request.as_list() else { return true };
     let name = |step: &Value| {
@@ -144,11 +148,11 @@ fn response_matches_request(f: &str, request: &Value, response: &Value) -> bool 
     };
     if request.first().is_some_and(name) {
         let Some(response) = response.as_list() else { return !response.is_nil() };
-        // reading adds the keys that changed hands meanwhile
+        // The importer appends a `rebalance` step that lists the keys reassigned during the operation.
         let name = |step: &Value| step.as_list().and_then(|step| step.first()).cloned();
         let is_not_rebalance = |step: &&Value| name(step).is_none_or(|name| name.as_text() != Some("rebalance"));
         let mut response = response.iter().filter(is_not_rebalance);
-        // a consumer of logs may poll more often than it was asked to
+        // A log consumer may poll more often than the request specified.
         let is_poll = |step: &Value| name(step).is_some_and(|name| name.as_text() == Some("poll"));
         let is_log_step = |step: &Value| name(step).is_some_and(|name| matches!(name.as_text(), Some("send" | "poll")));
         let allows_extra_polls = request.iter().all(is_log_step);
@@ -171,7 +175,7 @@ fn response_matches_request(f: &str, request: &Value, response: &Value) -> bool 
 
 fn is_same_step(request: &Value, returned: &Value) -> bool {
     match (request.as_list(), returned.as_list()) {
-        // a poll is answered with what it found
+        // The response to a poll adds the records that it found.
         (Some([name]), Some([returned_name, ..])) => name == returned_name,
         (Some([name, key, argument @ ..]), Some([returned_name, returned_key, returned @ ..])) => {
             let is_write = matches!(name.as_text(), Some("w" | "append" | "write"));
@@ -187,7 +191,7 @@ mod tests {
     use super::*;
     use crate::formats::{Format, read};
 
-    /// The findings of the strict lint, of events written `index process type`.
+    /// Asserts the findings of the strict lint for events written as `index process type`.
     fn assert_findings(events: &str, expected: &[&str]) -> History {
         let line = |event: &str| {
             let tokens: Vec<_> = event.split(' ').collect();

@@ -1,15 +1,15 @@
-//! Histories: what the processes invoked and what they saw, in the order in which it was recorded.
+//! Histories: the operations that processes invoked and the results that they observed, in recorded order.
 //!
-//! | part | what |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`value`] | what operations are asked and answered |
-//! | [`compact`] | the same events in a tenth of the memory |
-//! | [`lint`] | what is wrong with a history before any checker asks what it means |
-//! | [`stats`] | availability and latency |
+//! | [`value`] | The arguments and results of operations |
+//! | [`compact`] | A columnar history that uses about a tenth of the memory |
+//! | [`lint`] | Checks that a history is well formed |
+//! | [`stats`] | Availability and latency statistics |
 //!
-//! The words are Jepsen's: a *process* is a logical thread that does one operation at a time, and ends with an operation
-//! whose outcome is unknown; an operation is an invocation and at most one completion, which is `ok`, `fail` (no effect,
-//! ever) or `info` (unknown).
+//! The terminology is Jepsen's. A *process* is a logical thread that performs one operation at a time, and it ends
+//! after an operation whose outcome is unknown. An *operation* is an invocation and at most one completion. The
+//! completion is `ok`, `fail` (the operation never takes effect) or `info` (the outcome is unknown).
 
 #[doc(hidden)]
 pub mod compact;
@@ -35,53 +35,53 @@ pub use pairing::PairingError;
 pub(crate) use pairing::{Events, NO_POSITION, OpenOperations, OperationScratch, Span, operation_spans};
 pub use value::Value;
 
-/// Who did something.
+/// The source of an event.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Actor {
-    /// A client's process; after an `info` the client goes on under a new number.
+    /// A client process. After an `info` completion, the client continues under a new process number.
     Process(u64),
-    /// Somebody else whose events are no operations, such as `nemesis`.
+    /// A non-client actor, such as `nemesis`. Its events are not operations.
     Other(Arc<str>),
 }
 
-/// The kind of an event.
+/// The type of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
-    /// An operation begins.
+    /// An operation starts.
     Invoke,
-    /// It was answered, and what was answered is an observation.
+    /// The operation completed, and its result is an observation of the system.
     Ok,
-    /// It had no effect and never will.
+    /// The operation had no effect and never will.
     Fail,
-    /// Unknown: it may take effect at any time from its invocation on, or never.
+    /// The outcome is unknown. The operation may take effect at any time after its invocation, or never.
     Info,
 }
 
-/// One line of a history.
+/// A single entry in a history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
-    /// The event's place in the history, as it was recorded: the name by which evidence speaks of it.
+    /// The event's index in the recorded history. Evidence refers to events by this number.
     pub index: u64,
-    /// Time since the start of the run. For people: order is the history's own.
+    /// The time since the start of the run. It is only informational, because events are ordered by their position.
     pub time: Duration,
-    /// Who did it.
+    /// The client process or other actor that produced the event.
     pub process: Actor,
-    /// The node that was asked, where known.
+    /// The node that received the request, if known.
     pub node: Option<Arc<str>>,
-    /// What kind of event this is.
+    /// The type of the event.
     pub kind: Kind,
-    /// The name of the operation: `read`, `write`, `cas`, ….
+    /// The name of the operation, such as `read`, `write` or `cas`.
     pub f: Arc<str>,
-    /// The independent object that it is about, or [`Value::Nil`].
+    /// The independent object that the operation applies to, or [`Value::Nil`].
     pub key: Value,
-    /// The argument (of an invocation) or the answer (of an `ok`).
+    /// The argument of an invocation, or the result of an `ok` completion.
     pub value: Value,
-    /// Why it failed, or why nobody knows.
+    /// The reason that the operation failed or that its outcome is unknown.
     pub error: Option<Arc<str>>,
 }
 
 impl Event {
-    /// Room for any.
+    /// Returns a blank event for use as a scratch buffer.
     pub(crate) fn placeholder() -> Event {
         Event {
             index: 0,
@@ -96,7 +96,7 @@ impl Event {
         }
     }
 
-    /// The process, if it is a client's.
+    /// Returns the process number if this is a client's event.
     pub(crate) fn client(&self) -> Option<u64> {
         match self.process {
             Actor::Process(process) => Some(process),
@@ -125,36 +125,36 @@ impl Event {
 /// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct History {
-    /// In order.
+    /// The events in recorded order.
     pub events: Vec<Event>,
 }
 
-/// How an operation ended.
+/// The outcome of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome<'h> {
-    /// Answered with this value.
+    /// The operation completed with this result.
     Ok(&'h Value),
-    /// Without any effect.
+    /// The operation had no effect.
     Fail,
-    /// Nobody knows; this includes an invocation that never completed.
+    /// The outcome is unknown. This includes an invocation that never completed.
     Info,
 }
 
-/// An invocation with its completion.
+/// An invocation paired with its completion.
 #[derive(Clone, Copy, Debug)]
 pub struct Operation<'h> {
-    /// The invocation.
+    /// The event that started the operation.
     pub invocation: &'h Event,
-    /// The completion, if it was ever recorded.
+    /// The completion event, if one was recorded.
     pub completion: Option<&'h Event>,
-    /// Position of the invocation in [`History::events`].
+    /// The position of the invocation in [`History::events`].
     pub invoked_at: usize,
-    /// Position of the completion, if any.
+    /// The position of the completion in [`History::events`], if there is one.
     pub completed_at: Option<usize>,
 }
 
 impl<'h> Operation<'h> {
-    /// How it ended.
+    /// Returns the outcome of the operation.
     pub fn outcome(&self) -> Outcome<'h> {
         match self.completion {
             Some(event) if event.kind == Kind::Ok => Outcome::Ok(&event.value),
@@ -163,12 +163,12 @@ impl<'h> Operation<'h> {
         }
     }
 
-    /// The index of its invocation: the name by which evidence speaks of it.
+    /// Returns the index of the invocation. Evidence refers to the operation by this number.
     pub fn index(&self) -> u64 {
         self.invocation.index
     }
 
-    /// The process, a client's.
+    /// Returns the number of the client process that performed the operation.
     pub fn process(&self) -> u64 {
         match self.invocation.process {
             Actor::Process(process) => process,
@@ -176,7 +176,7 @@ impl<'h> Operation<'h> {
         }
     }
 
-    /// The name of the operation.
+    /// Returns the name of the operation.
     pub fn f(&self) -> &'h str {
         &self.invocation.f
     }

@@ -1,20 +1,22 @@
-//! Hand-drawn histories for tests: one event a line, as in `3@n1 ok read x=[1 2]`.
+//! A compact notation for writing histories in tests, with one event per line, as in `3@n1 ok read x=[1 2]`.
 //!
-//! A line is `process[@node] kind f [key=]value`; a value is `nil`, a number, a word, `[a b]` or `{k v}`. The time of an
-//! event is its place in milliseconds; `~` as the process is the nemesis.
+//! A line has the form `process[@node] kind f [key=]value`. A value is `nil`, a number, a word, `[a b]` or `{k v}`. The
+//! time of an event is its position in milliseconds. The process `~` is the nemesis.
 
 use std::time::Duration;
 
 use crate::{Actor, Checker, Event, History, Kind, Value, Verdict};
 
-/// The history of these lines; empty lines are skipped.
+/// Parses a history in this notation. Empty lines are skipped.
 pub(crate) fn parse_history(lines: &str) -> History {
     let lines = lines.lines().map(str::trim).filter(|line| !line.is_empty());
     History { events: lines.enumerate().map(|(position, line)| parse_event(position, line)).collect() }
 }
 
-/// The lines of operations on registers that are done at once. Each word is one: process, `r`, `w` or `c` (read, write,
-/// create), key, value (0 is nil).
+/// Expands shorthand for register operations that complete immediately into history lines.
+///
+/// Each token is one operation. It consists of the process, the operation (`r` for read, `w` for write or `c` for
+/// create), the key and the value. The value 0 means nil.
 pub(crate) fn expand_register_ops(shorthand: &str) -> String {
     let line = |token: &str| {
         let (process, op_code, key, value) = (&token[..1], &token[1..2], &token[2..3], token[3..].replace('0', "nil"));
@@ -29,7 +31,7 @@ pub(crate) fn expand_register_ops(shorthand: &str) -> String {
     shorthand.split(' ').map(line).collect()
 }
 
-/// The verdict in one word, or the anomalies, on a hand-drawn history.
+/// Checks a history in this notation. Returns `valid`, `vacuous`, `unknown` or the names of the anomalies.
 pub(crate) fn anomalies(checker: &dyn Checker, lines: &str) -> String {
     match checker.check(&parse_history(lines)) {
         Verdict::Valid { vacuous: None } => "valid".to_owned(),

@@ -1,21 +1,23 @@
-//! Which completion belongs to which invocation.
+//! Pairs each completion with its invocation.
 
 use std::collections::BTreeMap;
 
 use super::{Actor, Event, History, Kind, Operation};
 
-/// Events that a checker looks at one by one, however they are kept.
+/// Random access to the events of a history, regardless of how they are stored.
 pub(crate) trait Events: Sync {
-    /// How many there are.
+    /// Returns the number of events.
     fn count(&self) -> usize;
 
-    /// The event at a position, which there has to be. It may be written to `scratch`: to make a million is slower.
+    /// Returns the event at position `position`, which must be in range. An implementation may decode the event into
+    /// `scratch`, which is faster than allocating a new event each time.
     fn see<'e>(&'e self, position: usize, scratch: &'e mut Event) -> &'e Event;
 
-    /// The index of the event at a position.
+    /// Returns the index of the event at position `position`.
     fn index(&self, position: usize) -> u64;
 
-    /// Of a client's event the process and the kind, without the rest.
+    /// Returns the process and type of a client event without decoding its other fields. Returns `None` for other
+    /// events.
     fn step(&self, position: usize) -> Option<(u64, Kind)>;
 }
 
@@ -38,18 +40,18 @@ impl Events for History {
     }
 }
 
-/// Where the two events of an operation are.
+/// The positions of an operation's invocation and completion.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Span {
     pub(crate) invoked_at: u32,
-    /// [`NO_POSITION`] if it never completed.
+    /// The position of the completion, or [`NO_POSITION`] if the operation never completed.
     pub(crate) completed_at: u32,
 }
 
-/// The position of an event that there is not.
+/// The sentinel position of an event that does not exist.
 pub(crate) const NO_POSITION: u32 = u32::MAX;
 
-/// Room for both events of an operation, while it is looked at.
+/// Scratch buffers for decoding the two events of an operation.
 pub(crate) struct OperationScratch {
     invocation: Event,
     completion: Event,
@@ -62,7 +64,7 @@ impl Default for OperationScratch {
 }
 
 impl Span {
-    /// The operation.
+    /// Returns the operation, decoding its events into `scratch` if necessary.
     pub(crate) fn operation<'e>(self, events: &'e impl Events, scratch: &'e mut OperationScratch) -> Operation<'e> {
         let (invoked_at, completed_at) = (self.invoked_at as usize, self.completed_at as usize);
         let is_completed = self.completed_at != NO_POSITION;
@@ -75,7 +77,8 @@ impl Span {
     }
 }
 
-/// The clients' operations in the order of their invocations; an `Err` names the first event that can't be paired.
+/// Returns the spans of the client operations in invocation order. The error identifies the first event that cannot be
+/// paired.
 pub(crate) fn operation_spans(events: &impl Events) -> Result<Vec<Span>, PairingError> {
     let to_u32 = |position: usize| u32::try_from(position).expect("a history in memory has fewer than 2^32 events");
     let mut spans: Vec<Span> = Vec::with_capacity(events.count() / 2);
@@ -100,7 +103,8 @@ pub(crate) fn operation_spans(events: &impl Events) -> Result<Vec<Span>, Pairing
     Ok(spans)
 }
 
-/// Each process's open operation, or [`NO_POSITION`]. Nearly all processes have small numbers.
+/// Maps each process to its open operation, or to [`NO_POSITION`]. Nearly all process numbers are small, so those are
+/// stored in a vector.
 #[derive(Default)]
 pub(crate) struct OpenOperations {
     dense: Vec<u32>,
@@ -108,7 +112,7 @@ pub(crate) struct OpenOperations {
 }
 
 impl OpenOperations {
-    /// Where the process's open operation is noted.
+    /// Returns the slot that holds the process's open operation.
     pub(crate) fn slot(&mut self, process: u64) -> &mut u32 {
         const DENSE_LIMIT: u64 = 1 << 20;
         if process >= DENSE_LIMIT {
@@ -122,25 +126,25 @@ impl OpenOperations {
     }
 }
 
-/// Why the events of a history can't be paired into operations.
+/// An error that explains why the events of a history cannot be paired into operations.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PairingError {
-    /// A completion whose process has no open invocation.
+    /// A process completed an operation without having an open invocation.
     #[error("event {index}: process {process} completes an operation that it never invoked")]
     NotInvoked {
-        /// The event's index.
+        /// The index of the completion.
         index: u64,
-        /// Its process.
+        /// The process that completed the operation.
         process: u64,
     },
-    /// A process invokes while its previous operation is open.
+    /// A process invoked an operation while its previous operation was still open.
     #[error(
         "event {index}: process {process} invokes an operation while its operation from event {open} is still open"
     )]
     TwoAtOnce {
-        /// The event's index.
+        /// The index of the second invocation.
         index: u64,
-        /// Its process.
+        /// The process that invoked both operations.
         process: u64,
         /// The index of the open invocation.
         open: u64,
@@ -148,8 +152,7 @@ pub enum PairingError {
 }
 
 impl History {
-    /// The operations of the clients in the order of their invocations; an `Err` names the first event that can't be
-    /// paired.
+    /// Returns the client operations in invocation order. The error identifies the first event that cannot be paired.
     pub fn operations(&self) -> Result<Vec<Operation<'_>>, PairingError> {
         let mut operations: Vec<Operation<'_>> = Vec::with_capacity(self.events.len() / 2);
         let mut open = BTreeMap::new();

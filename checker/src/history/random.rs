@@ -6,17 +6,17 @@ use std::fmt::Write;
 use crate::History;
 use crate::history::notation::parse_history;
 
-/// As many histories a test compares.
+/// Returns the number of random histories that a test should check.
 pub(crate) fn history_count() -> u64 {
     let default = if cfg!(debug_assertions) { 2_000 } else { 20_000 };
     std::env::var("NETSPLIT_RANDOM_HISTORIES").ok().and_then(|n| n.parse().ok()).unwrap_or(default)
 }
 
-/// Steele, Lea & Flood 2014.
+/// The `SplitMix64` random number generator (Steele, Lea & Flood 2014).
 pub(crate) struct SplitMix(pub(crate) u64);
 
 impl SplitMix {
-    /// A number below `n`.
+    /// Returns a random number in `0..n`.
     pub(crate) fn below(&mut self, n: u64) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.0;
@@ -29,18 +29,21 @@ impl SplitMix {
 /// One read in this many returns a value that was never written.
 pub(crate) const UNWRITTEN_ONE_IN: u64 = 40;
 
-/// Up to seven operations of up to three processes on up to two keys, every value written once, some by creations. Reads,
-/// compare-and-sets and refusals show something written or nil, so that both verdicts are common. A few show an unwritten value.
+/// Generates a history with up to seven operations by up to three processes on up to two keys.
+///
+/// Every value is written once, sometimes by a `create`. Reads, compare-and-sets and refusals return nil or a written
+/// value, so that valid and invalid histories are both common. A few return a value that was never written.
 pub(crate) fn register_history(seed: u64) -> History {
     let mut rng = SplitMix(seed);
     let mut corruption_rng = SplitMix(!seed);
     let (processes, keys, count) = (1 + rng.below(3), 1 + rng.below(2), 1 + rng.below(7));
     let with_cas = rng.below(2) == 0;
-    // whether each operation writes, and on which key, is drawn first: reads may show what is written only later
+    // Choose the type and key of every operation first, so that a read can return a value that is written later.
     let plan: Vec<(u64, u64)> =
         (0..count).map(|_| (rng.below(if with_cas { 9 } else { 5 }), rng.below(keys))).collect();
     let mut lines = String::new();
-    // a process mostly ends with an operation that was not answered, and goes on after it as imported ones may
+    // A client usually switches to a new process number after `is_info`, but sometimes keeps its number, as imported
+    // histories may.
     let mut clients: Vec<u64> = (0..processes).collect();
     for (op_index, (kind, key)) in plan.iter().enumerate() {
         let writes_to_key: Vec<usize> =

@@ -1,5 +1,8 @@
-//! Availability and latency: counts by outcome, the share of `ok`, and quantiles, overall and by operation, node and
-//! fault window. A measurement: it decides validity only where a floor was asked for.
+//! Computes availability and latency statistics.
+//!
+//! The statistics are counts by outcome, the fraction of `ok` operations and latency percentiles. They are reported
+//! overall and by operation, node and fault window. They only affect the verdict if a minimum availability is
+//! configured.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,63 +12,64 @@ use serde::{Deserialize, Serialize};
 use crate::history::{Operation, PairingError};
 use crate::{Checker, Evidence, History, Outcome, Verdict};
 
-/// Latencies of the operations that ended `ok`, exact (nearest rank).
+/// The exact latency percentiles of the `ok` operations, by the nearest-rank method.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Latency {
-    /// Half of them were at most this slow.
+    /// The median latency.
     pub p50: Duration,
-    /// 95 of 100.
+    /// The 95th percentile latency.
     pub p95: Duration,
-    /// 99 of 100.
+    /// The 99th percentile latency.
     pub p99: Duration,
-    /// The slowest.
+    /// The maximum latency.
     pub max: Duration,
 }
 
-/// What became of a group of operations.
+/// The outcome counts and latency of a group of operations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Summary {
-    /// Answered.
+    /// The number of operations that succeeded.
     pub ok: u64,
-    /// Without effect.
+    /// The number of operations that had no effect.
     pub fail: u64,
-    /// Unknown, or never completed.
+    /// The number of operations whose outcome is unknown, including those that never completed.
     pub info: u64,
-    /// The share of `ok`, in thousandths, rounded down; `None` if there was no operation.
+    /// The fraction of operations that were `ok`, in thousandths and rounded down. `None` if there were no operations.
     pub availability_permille: Option<u32>,
-    /// `None` if nothing ended `ok`.
+    /// The latency percentiles, or `None` if no operation was `ok`.
     pub latency: Option<Latency>,
 }
 
-/// A time in which a fault was at work.
+/// The statistics for a period during which a fault was active.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Window {
-    /// The first event of the fault.
+    /// The time of the fault's first event.
     pub from: Duration,
-    /// Its heal.
+    /// The time at which the fault was healed.
     pub to: Duration,
-    /// The operations that overlap the window.
+    /// The summary of all operations that overlap the window.
     pub overall: Summary,
-    /// Those, by the node that was asked: with a cut's sides known, its two sides.
+    /// The same operations, grouped by the node that received the request. This allows comparing the two sides of a
+    /// partition.
     pub per_node: BTreeMap<String, Summary>,
 }
 
-/// All of it.
+/// The availability and latency statistics of a history.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stats {
-    /// Every operation.
+    /// The summary of all operations.
     pub overall: Summary,
-    /// By the name of the operation.
+    /// The summary for each operation name.
     pub per_f: BTreeMap<String, Summary>,
-    /// By the node that was asked, where known.
+    /// The summary for each node that received requests. Operations with an unknown node are omitted.
     pub per_node: BTreeMap<String, Summary>,
-    /// By fault window, in the order given.
+    /// The statistics for each fault window, in the order in which the windows were given.
     pub windows: Vec<Window>,
-    /// The operations that overlap no window.
+    /// The summary of the operations that do not overlap any fault window.
     pub outside: Summary,
 }
 
-/// A group while it is being counted.
+/// Accumulates the outcomes of a group of operations.
 #[derive(Default)]
 struct Tally {
     ok_latencies: Vec<Duration>,
@@ -102,12 +106,12 @@ impl Tally {
     }
 }
 
-/// When it completed, if it ever did.
+/// Returns the completion time, or `None` if the operation never completed.
 fn completion_time(operation: &Operation<'_>) -> Option<Duration> {
     operation.completion.map(|event| event.time)
 }
 
-/// An operation that never completed overlaps all that comes after its invocation.
+/// Returns whether an operation overlaps a time window. An operation that never completed extends indefinitely.
 fn overlaps(operation: &Operation<'_>, (from, to): (Duration, Duration)) -> bool {
     operation.invocation.time <= to && completion_time(operation).is_none_or(|end| end >= from)
 }
@@ -136,7 +140,8 @@ fn summarize<'a, 'h: 'a>(operations: impl Iterator<Item = &'a Operation<'h>>) ->
 }
 
 impl Stats {
-    /// Counts `history`; each of `windows` is a fault's first event and its heal. An `Err` if it can't be paired.
+    /// Computes the statistics of `history`. Each entry of `windows` is a fault's start time and heal time. Fails if
+    /// the events cannot be paired.
     pub fn from_history(history: &History, windows: &[(Duration, Duration)]) -> Result<Stats, PairingError> {
         let operations = history.operations()?;
         let all_ops = || operations.iter();
@@ -161,10 +166,11 @@ impl Stats {
     }
 }
 
-/// The checker: valid unless less than `floor_permille` of all operations ended `ok`; vacuous if none did.
+/// A checker that requires at least `floor_permille` of all operations to be `ok`. Otherwise, a history without any
+/// `ok` operation is vacuously valid.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Availability {
-    /// The least share of `ok` that was promised, in thousandths.
+    /// The guaranteed minimum fraction of `ok` operations, in thousandths.
     pub floor_permille: Option<u32>,
 }
 

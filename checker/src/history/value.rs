@@ -1,68 +1,71 @@
-//! The values of operations: plain data that every history format can carry.
+//! The arguments and results of operations, as plain data that every history format can represent.
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-/// What an operation was given or what it answered: JSON with any value as a map's key, ordered and hashable.
+/// An operation's argument or result. It is like a JSON value, except that it is ordered and hashable, and any value
+/// can be a map key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Value {
     /// No value: JSON's `null`, EDN's `nil`.
     #[default]
     Nil,
-    /// A truth value.
+    /// A boolean.
     Bool(bool),
-    /// A whole number.
+    /// A 64-bit signed integer.
     Int(i64),
-    /// Any other number, as it was written: fractions, and integers beyond 64 bits.
+    /// Any other number in its original text form, such as a fraction or an integer that does not fit in 64 bits.
     Number(Arc<str>),
     /// A string, or an EDN keyword or symbol without its colon.
     Text(Arc<str>),
-    /// A sequence; an EDN set is read as one.
+    /// A list. EDN sets are also read as lists.
     List(Arc<[Value]>),
     /// A map from values to values.
     Map(Arc<BTreeMap<Value, Value>>),
 }
 
 impl Value {
-    /// A string.
+    /// Creates a string value.
     pub fn text(text: impl Into<Arc<str>>) -> Value {
         Value::Text(text.into())
     }
 
-    /// A sequence.
+    /// Creates a list value.
     pub fn list(items: impl IntoIterator<Item = Value>) -> Value {
         Value::List(items.into_iter().collect())
     }
 
-    /// A map.
+    /// Creates a map value.
     pub fn map(entries: impl IntoIterator<Item = (Value, Value)>) -> Value {
         Value::Map(Arc::new(entries.into_iter().collect()))
     }
 
-    /// The answer of a system that refused an operation and showed `current`, its present state: an observation.
+    /// Creates the result of an operation that the system refused while reporting its state as `current`. A refusal
+    /// counts as an observation of that state.
     pub fn refused(current: Value) -> Value {
         Value::map([(Value::text("refused"), current)])
     }
 
-    /// The state that a refusal showed, if this value is one (see [`Value::refused`]).
+    /// Returns the reported state if this value is a refusal (see [`Value::refused`]).
     pub fn as_refused(&self) -> Option<&Value> {
         let Value::Map(entries) = self else { return None };
         let (key, current) = entries.first_key_value()?;
         (entries.len() == 1 && key.as_text() == Some("refused")).then_some(current)
     }
 
-    /// As [`Evidence::key`](crate::Evidence::key) names an object: empty where a history has only one.
+    /// Formats the value for [`Evidence::key`](crate::Evidence::key). Nil, the key in a history with a single object,
+    /// becomes an empty string.
     pub(crate) fn as_key(&self) -> String {
         if self.is_nil() { String::new() } else { self.to_string() }
     }
 
-    /// Whether this is [`Value::Nil`].
+    /// Returns whether this is [`Value::Nil`].
     pub fn is_nil(&self) -> bool {
         matches!(self, Value::Nil)
     }
 
-    /// The number, if this is a whole one that fits.
+    /// Returns the integer if this is a [`Value::Int`].
     pub fn as_int(&self) -> Option<i64> {
         match self {
             Value::Int(n) => Some(*n),
@@ -70,7 +73,7 @@ impl Value {
         }
     }
 
-    /// The string, if this is one.
+    /// Returns the string if this is a [`Value::Text`].
     pub fn as_text(&self) -> Option<&str> {
         match self {
             Value::Text(text) => Some(text),
@@ -78,7 +81,7 @@ impl Value {
         }
     }
 
-    /// The items, if this is a sequence.
+    /// Returns the items if this is a [`Value::List`].
     pub fn as_list(&self) -> Option<&[Value]> {
         match self {
             Value::List(items) => Some(items),
@@ -86,7 +89,7 @@ impl Value {
         }
     }
 
-    /// The entries, if this is a map.
+    /// Returns the entries if this is a [`Value::Map`].
     pub fn as_map(&self) -> Option<&BTreeMap<Value, Value>> {
         match self {
             Value::Map(entries) => Some(entries),
@@ -107,7 +110,7 @@ impl From<&str> for Value {
     }
 }
 
-/// As a person reads it in a report: JSON, with `nil` for no value.
+/// Formats the value for reports in a JSON-like notation, with `nil` for no value.
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -1,9 +1,12 @@
-//! Histories that were ordered by the clocks of several machines. A value that one machine read before another began to write it
-//! shows that their clocks differ; then a contradiction counts only if it is there however far apart they are.
+//! Checks whether clock skew can explain a violation in a history that was ordered by the clocks of several machines.
 //!
-//! What was read of whom bounds the difference of each two clocks, and a system of such differences is solved by shortest paths
-//! (Bellman 1958). Some of its solutions are tried: one that leaves nothing to contradict the model makes the verdict unknown.
-//! Where no value was read too early, the times are taken as those of one clock.
+//! If one machine reads a value before another machine starts to write it, their clocks must differ. A violation then
+//! only counts if it persists for any clock offsets. If no value was read too early, all times are assumed to come from
+//! one clock.
+//!
+//! Each read of another machine's write bounds the offset between the two clocks. This system of difference constraints
+//! is solved with shortest paths (Bellman 1958), and several of its solutions are tried. If any solution makes the
+//! history satisfy the model, the verdict is unknown.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,16 +17,17 @@ pub use crate::compat::in_judge_clocks::*;
 use crate::formats::sort_by_clock;
 use crate::{Actor, Event, History, Kind, Value};
 
-/// As many machines are told apart.
+/// The maximum number of machines that are supported.
 const MAX_MACHINES: usize = 64;
-/// Clocks further apart than that are no clocks. Nanoseconds.
+/// The largest delay between a write and its read that is considered, in nanoseconds. Larger clock skew is implausible.
 const MAX_MARGIN_NS: i128 = 3_600_000_000_000;
-/// As many settings of the clocks are tried between the nearest and the furthest that fit what was read.
+/// The number of steps in which the range from the smallest to the largest feasible margin is sampled.
 const MARGIN_STEPS: i128 = 12;
-/// Where what was read leaves the furthest open: the first step beyond the nearest, which then doubles. Nanoseconds.
+/// The first nonzero margin to try when the reads set no upper bound, in nanoseconds. Each further attempt doubles it.
 const INITIAL_MARGIN_NS: i128 = 100_000;
 
-/// How the clocks have to be set for `is_valid` to be true, in words, if they differ and can be set so.
+/// Searches for clock offsets under which `is_valid` returns `true`, and describes them. Returns `None` if there is no
+/// sign of clock skew or no such offsets are found.
 pub fn explain_by_clock_skew(history: &History, is_valid: impl Fn(&History) -> bool) -> Option<String> {
     let clocks = ClockConstraints::from_history(history)?;
     clocks.bounds.values().any(|bound| *bound < 0).then_some(())?;
@@ -41,15 +45,16 @@ pub fn explain_by_clock_skew(history: &History, is_valid: impl Fn(&History) -> b
 
 struct ClockConstraints<'h> {
     machines: Vec<&'h Arc<str>>,
-    /// Of each process its machine.
+    /// The index of the machine that each process runs on.
     machine_by_process: BTreeMap<&'h Actor, usize>,
-    /// How much further ahead the clock of the first machine may be set than that of the second, at most: nobody reads from the
-    /// first what it begins to write later.
+    /// For each (writer, reader) pair of machines, how much more the writer's clock may be advanced than the reader's,
+    /// in nanoseconds. The bound ensures that no read completes before its write is invoked.
     bounds: BTreeMap<(usize, usize), i128>,
 }
 
 impl<'h> ClockConstraints<'h> {
-    /// `None` if there are not several machines, or if a process is on several of them.
+    /// Collects the constraints of a history. Returns `None` if an event has no node, if there are fewer than two
+    /// machines or too many, or if a process runs on several machines.
     fn from_history(history: &'h History) -> Option<ClockConstraints<'h>> {
         let (mut machines, mut machine_by_process) = (Vec::new(), BTreeMap::new());
         for event in &history.events {
@@ -69,7 +74,7 @@ impl<'h> ClockConstraints<'h> {
     }
 
     fn collect_bounds(&mut self, history: &'h History) {
-        // values that are written twice tell nothing
+        // A value that is written more than once does not identify its writer, so it is ignored.
         let mut unique_writes: BTreeMap<(&Value, &Value), Option<&Event>> = BTreeMap::new();
         for event in history.events.iter().filter(|event| event.kind == Kind::Invoke) {
             for written_pair in accessed_values(event, true) {
@@ -90,10 +95,11 @@ impl<'h> ClockConstraints<'h> {
         }
     }
 
-    /// How far ahead each clock is to be set so that all that was read was begun at least `margin` before; `None` if it
-    /// can't be.
+    /// Returns how far to advance each clock so that every read completes at least `margin` nanoseconds after its write
+    /// is invoked. Returns `None` if that is impossible.
     fn solve(&self, margin: i128) -> Option<Vec<i128>> {
         let mut offsets = vec![0; self.machines.len()];
+        // Bellman-Ford: offsets that still change after one round per machine indicate a negative cycle.
         for _ in 0..=self.machines.len() {
             let mut has_converged = true;
             for ((writer, reader), bound) in &self.bounds {
@@ -109,7 +115,8 @@ impl<'h> ClockConstraints<'h> {
         None
     }
 
-    /// The largest distance for which there is a solution, up to [`MAX_MARGIN_NS`]; `None` if there is none at all.
+    /// Returns the largest margin that has a solution, up to [`MAX_MARGIN_NS`]. Returns `None` if there is no solution
+    /// at all.
     fn max_feasible_margin(&self) -> Option<i128> {
         self.solve(0)?;
         let (mut feasible, mut infeasible) = (0, MAX_MARGIN_NS + 1);
@@ -153,7 +160,7 @@ fn to_nanos(time: Duration) -> i128 {
     i128::try_from(time.as_nanos()).unwrap_or(i128::MAX / 4)
 }
 
-/// The keys and values that an event writes, or else reads.
+/// Returns the key-value pairs that an event writes if `select_writes` is set, and the pairs that it reads otherwise.
 fn accessed_values(event: &Event, select_writes: bool) -> Vec<(&Value, &Value)> {
     if &*event.f != "txn" {
         return if event.value.is_nil() { Vec::new() } else { vec![(&event.key, &event.value)] };
@@ -178,7 +185,7 @@ mod tests {
     use crate::linearizable::Options;
     use crate::{Verdict, formats};
 
-    /// What is said of a table whose times two machines measured, if their clocks can be set so that it is a register's.
+    /// Returns the clock skew explanation for an invalid register history whose times come from two machines.
     fn skew_explanation(rows: &str) -> Option<String> {
         let table = format!("node,client,start,end,f,value\n{rows}");
         let imported = formats::read(table.as_bytes(), None).expect("a table");
@@ -196,18 +203,18 @@ mod tests {
     fn attributes_a_violation_to_clock_skew_if_an_offset_removes_it() {
         let explanation = skew_explanation(&format!("{WRITES}n2,b,0.065,0.070,read,2\n")).expect("the clocks differ");
         assert!(explanation.contains("the clock of `n2` by 30 ms"), "{explanation}");
-        // what each reads of the other bounds the difference from both sides
+        // Each machine reads the other's write, which bounds the offset from both sides.
         let mutual_reads = "n2,b,0.065,0.070,read,2\nn2,b,0.080,0.085,write,3\nn1,a,0.118,0.119,read,3\n";
         assert!(skew_explanation(&format!("{WRITES}{mutual_reads}")).is_some());
     }
 
     #[test]
     fn keeps_a_violation_that_clock_skew_cannot_explain() {
-        // one machine goes back to what it had overwritten
+        // One machine reads a value that it has already overwritten.
         assert_eq!(skew_explanation(&format!("{WRITES}n2,b,0.065,0.070,read,2\nn1,a,0.200,0.210,read,1\n")), None);
-        // nothing was read too early, so the times are those of one clock
+        // No value was read too early, so the times are assumed to come from one clock.
         assert_eq!(skew_explanation(&format!("{WRITES}n2,b,0.200,0.210,read,1\n")), None);
-        // each reads what the other writes only later
+        // Each machine reads a value that the other writes later.
         let crossed_reads = "n2,b,0.065,0.070,read,2\nn2,b,0.200,0.210,write,3\nn1,a,0.120,0.130,read,3\n";
         assert_eq!(skew_explanation(&format!("{WRITES}{crossed_reads}")), None);
     }

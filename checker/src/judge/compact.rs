@@ -1,4 +1,4 @@
-//! The models that judge a compact history as it is: those of which histories grow large.
+//! Checks a compact history without expanding it. This is supported for the models whose histories tend to be large.
 
 use std::collections::BTreeMap;
 
@@ -16,18 +16,18 @@ use crate::objects::set_full::SetFull;
 use crate::verdict::catch_panic;
 use crate::{Checker, Kind};
 
-/// Whether [`judge`] knows the model.
+/// Returns whether [`judge`] supports the model.
 pub fn supports_model(model: &str) -> bool {
     matches!(model, "register" | "cas-register" | "set" | "set-full")
 }
 
-/// What is assumed of a history that [`judge`] has judged, in words.
+/// Returns a warning about the assumptions that [`judge`] makes for this history, if there are any.
 pub fn assumption_warning(model: &str, init: Option<&str>, compact: &CompactHistory) -> Option<String> {
     matches!(model, "register" | "cas-register").then(|| compact_nil_read_warning(init, compact))?
 }
 
-/// The verdict that [`judge`](crate::judge::judge) has on the same history; `None` where it has to look at the events, because
-/// the model is another or they need another remark.
+/// Returns the same verdict as [`judge`](crate::judge::judge), without expanding the history. Returns `None` if the
+/// model is not supported, or if the history needs the general checker or another warning.
 pub fn judge(model: &str, init: Option<&str>, compact: &CompactHistory, options: Options) -> Option<Judgement> {
     let (checker, supported_ops): (Box<dyn Checker>, &[&str]) = match model {
         "register" | "cas-register" => (by_name(model, init, options).ok()?, &["read", "write", "cas"]),
@@ -35,7 +35,7 @@ pub fn judge(model: &str, init: Option<&str>, compact: &CompactHistory, options:
         "set-full" if init.is_none() => (Box::new(SetFull::default()), &["add", "read"]),
         _ => return None,
     };
-    // a nil read of a set is not known
+    // The `set` model treats a nil read as an unknown result, which needs the general path.
     compact.is_plain(supported_ops, model != "set").then(|| Judgement {
         verdict: catch_panic(|| checker.check_compact(compact)),
         levels: BTreeMap::new(),
@@ -44,7 +44,8 @@ pub fn judge(model: &str, init: Option<&str>, compact: &CompactHistory, options:
 }
 
 impl CompactHistory {
-    /// Whether a client was shown a value before anybody began to write it: then several clocks may have ordered the events.
+    /// Returns whether a client read a value before any write of that value was invoked. If so, the events may have
+    /// been ordered by several clocks.
     pub fn has_read_before_write(&self) -> bool {
         let mut invoked_writes: HashSet<(Cell, Cell), BuildWordHasher> = HashSet::default();
         (0..self.len()).filter(|position| self.value(*position) != NIL).any(|position| match self.kind(position) {
@@ -57,8 +58,10 @@ impl CompactHistory {
         })
     }
 
-    /// Whether the clients did nothing but these operations, read without naming what, and saw nil only where that is known.
-    /// Where nobody reads, a write of a pair may be one of a key and its value.
+    /// Returns whether the clients only used the `supported_ops` operations and invoked every read without an argument.
+    /// A read may only return nil if `allows_nil_reads` is set.
+    ///
+    /// The history must also contain a read, because otherwise a written pair could be a `[key value]` tuple.
     fn is_plain(&self, supported_ops: &[&str], allows_nil_reads: bool) -> bool {
         let names = supported_ops.iter().filter_map(|name| Some((self.cells.lookup_text(name)?, *name == "read")));
         let names: Vec<(u32, bool)> = names.collect();

@@ -1,4 +1,5 @@
-//! Which models have the operations of a history: what to propose where another one is named, or none.
+//! Infers which models fit the operations of a history, in order to suggest a model when the user specified the wrong
+//! model or none.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -12,7 +13,8 @@ use crate::{Actor, Event, History, Kind, Value};
 const REGISTER_OPS: &[&str] = &["read", "write", "cas", "claim", "create", "delete"];
 const COUNTER_OPS: &[&str] = &["add", "inc", "increment", "dec", "decrement", "read"];
 
-/// The operations that each model has, besides those of the [`registry`](super::registry). Transactions differ by their steps.
+/// The operations of each model that is not in the [`registry`](super::registry). Transactional models are
+/// distinguished by their steps instead.
 const MODEL_OPERATIONS: &[(&str, &[&str])] = &[
     ("register", REGISTER_OPS),
     ("cas-register", REGISTER_OPS),
@@ -41,7 +43,7 @@ const MODEL_OPERATIONS: &[(&str, &[&str])] = &[
     ("multi-register", &["txn"]),
 ];
 
-/// What others call operations, and what models do.
+/// Alternative names for operations, each with the name that the models use.
 const ALIASES: [(&str, &str); 21] = [
     ("get", "read"),
     ("load", "read"),
@@ -57,7 +59,7 @@ const ALIASES: [(&str, &str); 21] = [
     ("compareandswap", "cas"),
     ("compare_and_set", "cas"),
     ("compare_and_swap", "cas"),
-    // Maelstrom's workload of that name is one of sets
+    // Maelstrom's broadcast workload behaves like a set.
     ("broadcast", "add"),
     ("insert", "add"),
     ("lock", "acquire"),
@@ -67,23 +69,23 @@ const ALIASES: [(&str, &str); 21] = [
     ("new-id", "generate"),
 ];
 
-/// The operations of a model, if their names show them.
+/// Returns the operations of a model, or `None` if the model is not identified by its operation names.
 pub(crate) fn model_operations(model: &str) -> Option<&'static [&'static str]> {
     all_models().find(|(name, _)| *name == model).map(|(_, operations)| operations)
 }
 
-/// Every model whose operations show what it is.
+/// Returns every model that is identified by its operation names, along with those names.
 fn all_models() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
     let registry_models = EMPTY_START_MODELS.iter().map(|(name, operations, _)| (*name, *operations));
     MODEL_OPERATIONS.iter().copied().chain(registry_models).filter(|(_, operations)| !operations.is_empty())
 }
 
-/// The name that `model_ops` has for the operation `f`, if it has it under any.
+/// Returns the operation in `model_ops` that `f` is an alias for, if any.
 fn resolve_alias(model_ops: &[&str], f: &str) -> Option<&'static str> {
     ALIASES.into_iter().find(|(alias, name)| *alias == f && model_ops.contains(name)).map(|(_, name)| name)
 }
 
-/// The history with the names that `model` has for operations.
+/// Returns the history with its operations renamed to the names that `model` uses.
 pub(crate) fn normalize_op_names<'h>(model: &str, history: &'h History) -> Cow<'h, History> {
     let Some(operations) = model_operations(model) else { return Cow::Borrowed(history) };
     let history = replace_aliases(operations, history);
@@ -110,31 +112,31 @@ fn client_events(history: &History) -> impl Iterator<Item = &Event> {
     history.events.iter().filter(|event| matches!(event.process, Actor::Process(_)))
 }
 
-/// What the operations of a history look like.
+/// A summary of a history's operations and value shapes, used to infer its model.
 #[expect(clippy::struct_excessive_bools, reason = "each flag records an independent property of the reads")]
 struct HistoryProfile<'h> {
     operations: Vec<&'h str>,
-    /// The names of the steps of transactions.
+    /// The names of the transaction steps that occur.
     steps: BTreeSet<&'h str>,
-    /// Whether a read showed several values.
+    /// Whether any read returned a list.
     has_list_read: bool,
-    /// Whether a read showed a map.
+    /// Whether any read returned a map.
     has_map_read: bool,
-    /// Whether a read showed one value.
+    /// Whether any read returned a single integer.
     has_int_read: bool,
-    /// Whether a list was written or added as one value.
+    /// Whether any operation other than a read had a list as its argument.
     has_list_argument: bool,
-    /// Whether nothing was ever given, and every answer was a whole number.
+    /// Whether no operation had an argument and every result was an integer.
     only_returns_ints: bool,
 }
 
-/// No model has as many operations.
+/// The maximum number of operation names to collect. No model has this many operations.
 const MAX_OP_NAMES: usize = 32;
 
-/// The steps of transactions on registers, where some read by a predicate.
+/// The steps of register transactions that may include predicate reads.
 const PREDICATE_TXN_STEPS: [&str; 5] = ["w", "r", "rp", "insert", "delete"];
 
-/// As many transactions are looked into.
+/// The number of transactions that are inspected for step names.
 const TXN_SAMPLE_SIZE: usize = 1000;
 
 impl<'h> HistoryProfile<'h> {
@@ -184,7 +186,7 @@ impl<'h> HistoryProfile<'h> {
         !self.steps.is_empty() && self.steps.iter().all(|step| allowed_steps.contains(step))
     }
 
-    /// The models of transactions whose steps these are.
+    /// Returns the transactional models that fit the history's steps.
     fn transactional_models(&self) -> &'static [&'static str] {
         if self.has_only_steps(&["append", "r"]) && self.steps.contains("append") {
             &["list-append"]
@@ -202,7 +204,8 @@ impl<'h> HistoryProfile<'h> {
     }
 }
 
-/// The models that have all operations of `history`, the likeliest first; none if there is none or nothing is done.
+/// Returns the models that support all operations in `history`, most likely first. The result is empty if no model fits
+/// or the history has no operations.
 pub fn models(history: &History) -> Vec<&'static str> {
     let profile = HistoryProfile::from_history(history);
     if profile.operations.is_empty() {
@@ -210,7 +213,7 @@ pub fn models(history: &History) -> Vec<&'static str> {
     }
     let txn_models = profile.transactional_models();
     let has_op = |f: &str| profile.operations.contains(&f);
-    // transactions of other steps are those of no model, whatever else is done
+    // Transactions with unrecognized steps fit no model, regardless of the other operations.
     if !txn_models.is_empty() || has_op("txn") {
         return txn_models.to_vec();
     }
@@ -248,7 +251,7 @@ pub fn models(history: &History) -> Vec<&'static str> {
     };
     let fits = |model: &&str| model_operations(model).is_some_and(|model_ops| profile.uses_only(model_ops));
     let matches: Vec<&str> = candidates.iter().copied().filter(fits).collect();
-    // a clock, or a store that says how far it is
+    // A single operation that returns integers suggests a clock, a revision counter or an ID generator.
     if matches.is_empty() && profile.only_returns_ints && profile.operations.len() == 1 {
         return vec!["timestamps", "revisions", "unique-ids"];
     }
@@ -258,7 +261,8 @@ pub fn models(history: &History) -> Vec<&'static str> {
     matches
 }
 
-/// The model to judge `history` by where none is named: none if it only reads, which says little about what it reads.
+/// Returns the model to use when the user specifies none. Returns `None` if the choice is uncertain, such as when the
+/// history contains only reads.
 pub fn infer_model(history: &History) -> Option<&'static str> {
     let profile = HistoryProfile::from_history(history);
     let is_read = |name: &&str| matches!(*name, "read" | "r" | "get");
@@ -267,14 +271,15 @@ pub fn infer_model(history: &History) -> Option<&'static str> {
     } else {
         profile.steps.into_iter().collect()
     };
-    // a list of what was written may be of any order, so that it says nothing of the model
+    // A read may list the written values in any order, so such a list does not imply these models.
     let is_inferable = |model: &&str| !matches!(*model, "causal-reverse" | "comments");
     let best_match = models(history).first().copied().filter(is_inferable);
-    // a lock that is taken again allows that, or is broken; and numbers may have to grow or only to differ
+    // A lock that is acquired twice is either reentrant or broken. Generated numbers may need to increase or only to be
+    // unique.
     best_match.filter(|model| !names.iter().all(is_read) && !matches!(*model, "reentrant-mutex" | "timestamps"))
 }
 
-/// Whether somebody took a lock that it held.
+/// Returns whether a process acquired a lock that it already held.
 fn has_reentrant_acquire(history: &History) -> bool {
     let mut holders = BTreeSet::new();
     client_events(history).filter(|event| event.kind == Kind::Ok).any(|event| match &*event.f {
@@ -286,7 +291,8 @@ fn has_reentrant_acquire(history: &History) -> bool {
     })
 }
 
-/// An operation of `history` that `model` does not have, if another model has them all: then the wrong one was named.
+/// Returns an operation or transaction step in `history` that `model` does not support. If another model supports all
+/// of them, the user probably specified the wrong model.
 pub fn unknown_operation<'h>(model: &str, history: &'h History) -> Option<&'h str> {
     let profile = HistoryProfile::from_history(history);
     let model = model.strip_prefix("independent-").filter(|inner_model| *inner_model != "register").unwrap_or(model);

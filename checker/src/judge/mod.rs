@@ -1,4 +1,4 @@
-//! Every checker by the name under which histories are published: from a model's name to a verdict.
+//! Looks up a checker by model name and runs it. The model names are those used by published histories.
 
 #[doc(hidden)]
 pub mod clocks;
@@ -34,7 +34,7 @@ pub use crate::compat::in_judge::*;
 #[doc(hidden)]
 pub use remarks::remarks;
 
-/// The models that are judged here besides the linearizable ones of [`linearizable::NAMES`] and those of [`registry`].
+/// The models that are handled in this module, in addition to those in [`linearizable::NAMES`] and [`registry`].
 const OTHER_MODELS: &[&str] = &[
     "counter",
     "pn-counter(final reads)",
@@ -56,36 +56,39 @@ const OTHER_MODELS: &[&str] = &[
     "rw-register(session)/serializable",
 ];
 
-/// Why a history was not judged.
+/// An error that prevents a history from being checked.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum JudgeError {
-    /// There is no such model, or its initial value can't be read.
+    /// The model does not exist, or its initial value is invalid.
     #[error(transparent)]
     Model(#[from] UnknownModel),
-    /// Transactions have no such level.
+    /// The transactional model has no such isolation level.
     #[error("unknown level `{level}` for `{model}`; expected one of {}", levels(model).join(", "))]
     Level {
-        /// The model, known.
+        /// The name of the model.
         model: String,
-        /// The level, unknown.
+        /// The unrecognized isolation level.
         level: String,
     },
 }
 
-/// What a history shows.
+/// The result of checking a history against a model.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Judgement {
-    /// The verdict on the model's claim.
+    /// The verdict for the requested model.
     pub verdict: Verdict,
-    /// The verdict on each level of isolation by its name, where the model has levels. Those of `rw-register` assume of
-    /// each key what its publishers do to learn the order of versions ([`txn::Assumptions::PUBLISHED`]): an invalid weaker level
-    /// is one against the level or these assumptions.
+    /// The verdict for each isolation level by name, if the model has levels.
+    ///
+    /// For `rw-register`, the version order of each key is inferred under the same assumptions as in published analyses
+    /// ([`txn::Assumptions::PUBLISHED`]). An invalid verdict for a weaker level means that the history violates either
+    /// the level or these assumptions.
     pub levels: BTreeMap<&'static str, Verdict>,
-    /// The same by the definition of each level alone: valid only where it is proven.
+    /// The verdict for each isolation level based only on its definition. A level is valid only if that has been
+    /// proven.
     pub proven: BTreeMap<&'static str, Verdict>,
 }
 
-/// Every name that [`judge`] has a checker for.
+/// Returns the name of every model that [`judge`] supports.
 pub fn names() -> impl Iterator<Item = &'static str> {
     linearizable::NAMES
         .iter()
@@ -94,14 +97,14 @@ pub fn names() -> impl Iterator<Item = &'static str> {
         .chain(registry::EMPTY_START_MODELS.iter().map(|(name, ..)| *name))
 }
 
-/// Whether a history of `model` has to pair into operations; the others are also published as fragments, of which
-/// only the completions or only some invocations are there.
+/// Returns whether the events of a `model` history must pair into operations. Histories of the other models are
+/// sometimes published with only the completions, or with only some invocations.
 pub fn needs_pairs(model: &str) -> bool {
     !matches!(model, "unordered-queue(naive)" | "long-fork" | "causal-reverse" | "comments")
 }
 
-/// Whether the model's claim is about real time, so that a history without times says nothing of it. It is asked of
-/// transactions, the only ones that are published without.
+/// Returns whether the model constrains real-time order, so that it cannot be checked without timestamps. This only
+/// covers transactional models, because only their histories are published without timestamps.
 pub fn needs_real_time(model: &str) -> bool {
     let (kind, _, required_level) = parse_txn_model(model);
     matches!(kind, "list-append" | "rw-register") && required_level.is_some_and(Model::respects_real_time)
@@ -138,7 +141,7 @@ pub fn judge(model: &str, init: Option<&str>, history: &History, options: Option
     if let Some(per_key_model) = per_key_model.or_else(|| has_keyed_tuples().then_some(model)) {
         return check_independent(per_key_model, init, history, options);
     }
-    // objects by keys all begin alike
+    // All keys have the same initial value, so the `per key` suffix is redundant.
     let init = init.map(|init| init.trim().trim_end_matches("per key").trim());
     if let Some(judgement) = check_transactions_with_init(model, init, history)? {
         return Ok(judgement);
@@ -151,12 +154,12 @@ pub fn judge(model: &str, init: Option<&str>, history: &History, options: Option
     Ok(Judgement { verdict: downgrade_if_rounded(verdict, history), levels: BTreeMap::new(), proven: BTreeMap::new() })
 }
 
-/// Whether the values of `history` are tuples `[key value]` of which `model` makes an object for each key: then a read is
-/// invoked with `[key nil]`, as `jepsen.independent` does it.
+/// Returns whether the values in `history` are `[key value]` tuples that `model` treats as one object per key. In such
+/// a history, reads are invoked with `[key nil]`, as in `jepsen.independent`.
 pub fn splits_by_key(model: &str, history: &History) -> bool {
     let is_single_object_model =
         fitting::model_operations(model).is_some_and(|operations| !operations.contains(&"txn"));
-    // the elements of a set may themselves be pairs: then a read that shows others has lost them
+    // The elements of a set may themselves be pairs. In that case, a read that returns other elements has lost them.
     let is_set = matches!(model, "set" | "set-full" | "set-lin");
     is_single_object_model
         && model != "independent-register"
@@ -164,8 +167,8 @@ pub fn splits_by_key(model: &str, history: &History) -> bool {
         && (!is_set || reads_return_tuples(history))
 }
 
-/// The history as the checker of `model` reads it: with the names that the model has for operations, and with tuples
-/// `[key value]` taken apart where [`splits_by_key`].
+/// Returns the history as the checker for `model` sees it. Operations are renamed to the model's names, and
+/// `[key value]` tuples are split if [`splits_by_key`] returns `true`.
 pub fn as_model<'h>(model: &str, history: &'h History) -> Cow<'h, History> {
     let normalized = fitting::normalize_op_names(model, history);
     if !splits_by_key(model, &normalized) {
@@ -175,7 +178,8 @@ pub fn as_model<'h>(model: &str, history: &'h History) -> Cow<'h, History> {
     Cow::Owned(split(tuples))
 }
 
-/// Where a spreadsheet left digits out, two values may look alike or one like two, so that no contradiction is sure.
+/// Downgrades an invalid verdict to unknown if a spreadsheet rounded a value. Rounding can make different values equal
+/// or equal values different, so the violation is not certain.
 fn downgrade_if_rounded(verdict: Verdict, history: &History) -> Verdict {
     let is_rounded = |value: &Value| matches!(value, Value::Number(number) if is_truncated_number(number));
     match history.events.iter().find(|event| is_rounded(&event.value)).filter(|_| verdict.is_invalid()) {
@@ -186,7 +190,7 @@ fn downgrade_if_rounded(verdict: Verdict, history: &History) -> Verdict {
     }
 }
 
-/// The models whose checkers look at nothing but their operations.
+/// The models whose checkers only look at the model's own operations.
 const FIXED_OPERATION_MODELS: [&str; 10] = [
     "set",
     "set-full",
@@ -200,7 +204,8 @@ const FIXED_OPERATION_MODELS: [&str; 10] = [
     "kafka(subscribe)",
 ];
 
-/// Of a history with an operation that the model does not have nobody knows what it should show.
+/// Returns an unknown verdict if the history has an operation that the model does not define, because the effect of
+/// that operation is unknown.
 fn unsupported_op_verdict(model: &str, history: &History) -> Option<Verdict> {
     let model_ops = fitting::model_operations(model).filter(|_| FIXED_OPERATION_MODELS.contains(&model))?;
     let client_events = history.events.iter().filter(|event| matches!(event.process, Actor::Process(_)));
@@ -213,7 +218,7 @@ fn unsupported_op_verdict(model: &str, history: &History) -> Option<Verdict> {
     Some(Verdict::Unknown(Cause::Undecided(reason)))
 }
 
-/// The levels that a model of transactions can be held to; of any other model none.
+/// Returns the isolation levels of a transactional model, or an empty list for any other model.
 pub fn levels(model: &str) -> Vec<&'static str> {
     match model {
         "list-append" | "rw-register" => Model::ALL.iter().map(|level| level.name()).collect(),
@@ -222,7 +227,7 @@ pub fn levels(model: &str) -> Vec<&'static str> {
     }
 }
 
-/// The models that are judged as a whole, their keys being only names in it.
+/// The models that check all keys together rather than each key separately.
 const MULTI_KEY_MODELS: [&str; 7] = [
     "sequential",
     "causal",
@@ -233,14 +238,15 @@ const MULTI_KEY_MODELS: [&str; 7] = [
     "writes-follow-reads",
 ];
 
-/// Whether everything that is written is a tuple `[key value]`, as where streams of comments have keys: a comment is none.
+/// Returns whether every written value is a `[key value]` tuple, as in a `comments` history with keys. A comment itself
+/// is never a tuple.
 fn writes_only_tuples(history: &History) -> bool {
     let is_write_invocation = |event: &&Event| &*event.f == "write" && event.kind == Kind::Invoke;
     let mut writes = history.events.iter().filter(is_write_invocation).peekable();
     writes.peek().is_some() && writes.all(|event| event.value.as_list().is_some_and(|tuple| tuple.len() == 2))
 }
 
-/// Judges a history whose values are tuples `[key value]`, each key with an object of its own.
+/// Checks a history of `[key value]` tuples, in which each key is a separate object.
 fn check_independent(
     model: &str,
     init: Option<&str>,
@@ -259,7 +265,7 @@ fn check_independent(
     for history in histories_by_key.values() {
         let mut result = judge(model, init, history, options)?;
         if let Some(previous) = combined.take() {
-            // a key with nothing to test takes nothing from another
+            // A key that is vacuously valid does not weaken another key's valid verdict.
             let worst = |a: Verdict, b: Verdict| match (a, b) {
                 (Verdict::VALID, Verdict::Valid { .. }) | (Verdict::Valid { .. }, Verdict::VALID) => Verdict::VALID,
                 (a, b) => a.worst(b),
@@ -277,7 +283,7 @@ fn check_independent(
     combined.map_or_else(|| judge(model, init, &History::default(), options), Ok)
 }
 
-/// The strongest of some levels of isolation that hold, by their names: none of them is implied by another.
+/// Returns the names of the strongest isolation levels that hold. No returned level is implied by another.
 pub fn strongest(levels: &BTreeMap<&'static str, Verdict>) -> Vec<&'static str> {
     let valid_level =
         |(name, verdict): (&&str, &Verdict)| Model::from_name(name).filter(|_| *verdict == Verdict::VALID);
@@ -286,12 +292,12 @@ pub fn strongest(levels: &BTreeMap<&'static str, Verdict>) -> Vec<&'static str> 
     valid_levels.iter().filter(|model| !is_implied(model)).map(|model| model.name()).collect()
 }
 
-/// The value that a register begins with, as it is published: `nil`, `0`, `"A"`.
+/// Parses the initial value of a register in its published form, such as `nil`, `0` or `"A"`.
 pub fn initial(init: Option<&str>) -> Result<Value, JudgeError> {
     Ok(linearizable::parse_initial("register", init)?)
 }
 
-/// Whether [`judge`] knows the model and its initial value, before any history is read.
+/// Checks that [`judge`] accepts the model name and initial value, without needing a history.
 pub fn validate_model(model: &str, init: Option<&str>) -> Result<(), JudgeError> {
     judge(model, init, &History::default(), Options::default()).map(|_| ())
 }
@@ -324,7 +330,7 @@ fn build_checker(model: &str, init: Option<&str>, options: Options) -> Result<Bo
     })
 }
 
-/// What a counter holds at first.
+/// Parses the initial value of a counter.
 fn parse_counter_initial(model: &str, init: Option<&str>) -> Result<i64, UnknownModel> {
     match linearizable::parse_initial(model, init)? {
         Value::Nil => Ok(0),
@@ -333,7 +339,7 @@ fn parse_counter_initial(model: &str, init: Option<&str>) -> Result<i64, Unknown
     }
 }
 
-/// Refuses to begin with anything.
+/// Returns an error unless `init` is absent or describes an empty object.
 fn require_empty_initial(model: &str, init: Option<&str>) -> Result<(), UnknownModel> {
     let is_empty = matches!(init.unwrap_or_default().trim(), "" | "nil" | "null" | "[]" | "#{}" | "{}");
     if is_empty { Ok(()) } else { Err(invalid_initial_error(model, init)) }
@@ -343,7 +349,7 @@ fn invalid_initial_error(model: &str, init: Option<&str>) -> UnknownModel {
     UnknownModel::Initial { model: model.to_owned(), init: init.unwrap_or_default().to_owned() }
 }
 
-/// What a name of transactions is made of: what they work on, the level if one is named, and the level that is claimed.
+/// Splits a transactional model name into the workload, the level name if there is one, and the level to check.
 fn parse_txn_model(model: &str) -> (&str, Option<&str>, Option<Model>) {
     let (kind, level) = model.split_once('/').map_or((model, None), |(kind, level)| (kind, Some(level)));
     (kind, level, level.map_or(Some(Model::StrictSerializable), Model::from_name))
@@ -410,7 +416,8 @@ fn check_transactions(model: &str, unwritten: Unwritten, history: &History) -> O
     })
 }
 
-/// What [`judge`] says of plain sessions; `None` where the model is none of theirs.
+/// Returns the same result as [`judge`] for sessions from the fast reader. Returns `None` if the model does not apply
+/// to them.
 pub fn plain_sessions(model: &str, init: Option<&str>, sessions: &PlainSessions) -> Option<Judgement> {
     let (kind, level, required_level) = parse_txn_model(model);
     let required_level = required_level.filter(|_| kind == "rw-register(session)" && level.is_some())?;
@@ -422,7 +429,7 @@ fn session_judgement(mut levels: BTreeMap<Model, Verdict>, required_level: Model
     let levels_by_name: BTreeMap<_, _> =
         levels.iter().map(|(level, verdict)| (level.name(), verdict.clone())).collect();
     let mut proven = levels_by_name.clone();
-    // here a snapshot keeps the order of its process, and so all that happened before
+    // In this model, a snapshot respects the order of its process, so it includes everything that happened before.
     if levels.get(&Model::SnapshotIsolation) == Some(&Verdict::VALID) {
         proven.remove(Model::Causal.name());
     }

@@ -1,4 +1,5 @@
-//! The models that begin empty, each in one line: its name, its operations where they tell it from others, and its checker.
+//! The table of models that start empty. Each entry has the model's name, the operations that identify it, and its
+//! checker.
 
 use crate::Checker;
 use crate::objects::adya_g2::AdyaG2;
@@ -22,12 +23,12 @@ use crate::txn::swap::Swaps;
 
 type Entry = (&'static str, &'static [&'static str], fn() -> Box<dyn Checker>);
 
-/// What is done to logs. Who crashes on purpose begins anew as another process.
+/// The operations of a log. A client that crashes on purpose restarts as a new process.
 const LOG_OPS: &[&str] = &["send", "poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions"];
 const SET_OPS: &[&str] = &["add", "read"];
 const ANY_OPS: &[&str] = &[];
 
-/// All of them.
+/// All models that start empty.
 pub(crate) const EMPTY_START_MODELS: &[Entry] = &[
     ("set", SET_OPS, || Box::new(FinalSet)),
     ("set-full", SET_OPS, || Box::new(SetFull::default())),

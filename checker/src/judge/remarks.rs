@@ -1,4 +1,4 @@
-//! What is assumed of a history before it is judged, for whoever reads the verdict.
+//! Describes the assumptions that are made when checking a history, so that they can be shown with the verdict.
 
 use super::{fitting, initial, splits_by_key, unwritten_values};
 use crate::history::compact::{CompactHistory, NIL};
@@ -6,7 +6,8 @@ use crate::txn::Unwritten;
 use crate::txn::register_levels::assumed_initial_value;
 use crate::{Event, History, Kind, Value};
 
-/// What is assumed of `history` when it is judged as one of `model` that begins with `init`, in words.
+/// Returns a message for each assumption that is made when `history` is checked against `model` with the initial value
+/// `init`.
 pub fn remarks(model: &str, init: Option<&str>, history: &History) -> Vec<String> {
     let mut remarks = Vec::new();
     if splits_by_key(model, history) {
@@ -35,7 +36,7 @@ pub fn remarks(model: &str, init: Option<&str>, history: &History) -> Vec<String
     remarks
 }
 
-/// Whether a read that is answered with nil counts as not known.
+/// Returns whether the model treats a read that returned nil as an unknown result.
 fn ignores_nil_reads(model: &str, init: Option<&str>) -> bool {
     let model = model.strip_prefix("independent-").filter(|inner_model| *inner_model != "register").unwrap_or(model);
     let is_register = fitting::model_operations(model).is_some_and(|operations| operations.contains(&"cas"));
@@ -43,9 +44,10 @@ fn ignores_nil_reads(model: &str, init: Option<&str>) -> bool {
         || is_register && initial(init).is_ok_and(|initial| !initial.is_nil())
 }
 
-/// How many reads were answered with nil, if any, and whether one should have shown a write.
+/// Returns a warning if any reads returned nil. The warning includes their number and whether any of them followed a
+/// write.
 fn nil_read_warning(history: &History) -> Option<String> {
-    // a read of one object, of one by its key, and one among those of a transaction
+    // A nil read is a bare nil, a `[key nil]` tuple, or a read step in a transaction.
     let is_nil_step =
         |step: &Value| matches!(step.as_list(), Some([f, _, Value::Nil]) if matches!(f.as_text(), Some("read" | "r")));
     let returned_nil = |event: &Event| match event.value.as_list() {
@@ -65,7 +67,7 @@ fn nil_read_warning(history: &History) -> Option<String> {
     format_nil_read_warning(nil_count, has_nil_after_write)
 }
 
-/// The same of a register's compact history.
+/// Like `nil_read_warning`, but for the compact history of a register.
 pub(super) fn compact_nil_read_warning(init: Option<&str>, compact: &CompactHistory) -> Option<String> {
     if !ignores_nil_reads("register", init) {
         return None;
@@ -83,7 +85,7 @@ pub(super) fn compact_nil_read_warning(init: Option<&str>, compact: &CompactHist
     format_nil_read_warning(nil_count, has_nil_after_write)
 }
 
-/// How many reads were answered with nil, and whether one of them came after a write.
+/// Formats the warning about nil reads. Returns `None` if there were none.
 fn format_nil_read_warning(nil_count: u64, has_nil_after_write: bool) -> Option<String> {
     let reads = if nil_count == 1 { "1 read" } else { &format!("{nil_count} reads") };
     let suffix = if has_nil_after_write { " after a write had been acknowledged" } else { "" };

@@ -1,4 +1,4 @@
-//! Models by their names, and what they say of small histories.
+//! Tests model lookup by name, and the verdicts for small histories.
 
 use super::*;
 use crate::history::notation::parse_history;

@@ -1,4 +1,4 @@
-//! Models by the names under which histories are published, with their initial value in words.
+//! Looks up linearizability models by their published names, and parses their initial values.
 
 use std::collections::BTreeMap;
 
@@ -16,37 +16,37 @@ use crate::models::stack::StackSpec;
 use crate::models::{NilReads, RegisterSpec, Specification};
 use crate::{Checker, Value};
 
-/// How a checker made by [`by_name`] goes about it.
+/// The options for a checker that is created by [`by_name`].
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Options {
-    /// How far to search.
+    /// The resource limits for the search.
     pub limits: Limits,
-    /// Who decides.
+    /// The engine that performs the check.
     pub engine: Engine,
-    /// What a nil read of a register says, where its initial value does not decide it.
+    /// How to interpret a register read that returns nil. By default, this depends on the initial value.
     pub nil_reads: Option<NilReads>,
-    /// The index from which on reads are final, where the history marks them
+    /// The index of the first final read, if the history marks final reads
     /// ([`Imported::final_from`](crate::formats::Imported::final_from)).
     pub final_from: Option<u64>,
 }
 
-/// Why there is no such checker.
+/// An error from looking up a model.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum UnknownModel {
     /// No linearizability model has this name.
     #[error("unknown linearizability model `{0}`; expected one of {list}", list = NAMES.join(", "))]
     Name(String),
-    /// The initial value can't be read.
+    /// The initial value is not valid for the model.
     #[error("`{init}` is not a valid initial value for `{model}`")]
     Initial {
         /// The model's name.
         model: String,
-        /// What was given.
+        /// The initial value as it was given.
         init: String,
     },
 }
 
-/// The names that [`by_name`] knows.
+/// The model names that [`by_name`] accepts.
 pub const NAMES: &[&str] = &[
     "register",
     "cas-register",
@@ -65,8 +65,10 @@ pub const NAMES: &[&str] = &[
     "reentrant-mutex",
 ];
 
-/// The checker of a model by its published name, such as `cas-register`, with the initial value as it is published:
-/// `nil`, `0`, `"A"`, `{:x 0 :y 0}`, also with ` per key`. Without one the object begins empty.
+/// Creates the checker for a model name such as `cas-register`.
+///
+/// `init` is the initial value in its published form, such as `nil`, `0`, `"A"` or `{:x 0 :y 0}`, optionally followed
+/// by ` per key`. If `init` is `None`, the object starts empty.
 pub fn by_name(name: &str, init: Option<&str>, options: Options) -> Result<Box<dyn Checker>, UnknownModel> {
     let bad_initial = || UnknownModel::Initial { model: name.to_owned(), init: init.unwrap_or_default().to_owned() };
     let init = init.map_or("", |init| init.trim().trim_end_matches("per key").trim());
@@ -110,17 +112,18 @@ pub fn by_name(name: &str, init: Option<&str>, options: Options) -> Result<Box<d
     })
 }
 
-/// A register that begins empty, with `read`, `write`, `create`, `delete`.
+/// Returns a checker for a register that starts empty and supports `read`, `write`, `create` and `delete`.
 pub fn register() -> Linearizable<RegisterSpec> {
     Linearizable::new(RegisterSpec::new(Value::Nil))
 }
 
-/// A register that begins empty, with compare-and-set besides.
+/// Returns a checker for a register that starts empty and also supports compare-and-set.
 pub fn cas_register() -> Linearizable<RegisterSpec> {
     register()
 }
 
-/// A name that the first to ask for it gets: `claim` and `read`.
+/// Returns a checker for a name that is granted to the first client that claims it. The operations are `claim` and
+/// `read`.
 pub fn claim() -> Linearizable<RegisterSpec> {
     register()
 }
@@ -129,13 +132,13 @@ fn boxed_checker<S: Specification<Model: 'static> + 'static>(specification: S, o
     Box::new(Linearizable::new(specification).limits(options.limits).engine(options.engine))
 }
 
-/// The initial value of a register under any condition, as [`by_name`] reads it.
+/// Parses the initial value of a register in the same way as [`by_name`], for use with any consistency model.
 pub(crate) fn parse_initial(model: &str, init: Option<&str>) -> Result<Value, UnknownModel> {
     let text = init.unwrap_or_default();
     parse_scalar(text.trim()).ok_or_else(|| UnknownModel::Initial { model: model.to_owned(), init: text.to_owned() })
 }
 
-/// A number, a string, a truth value or nil.
+/// Parses an integer, a string, a boolean or nil.
 fn parse_scalar(text: &str) -> Option<Value> {
     match text {
         "" | "nil" | "null" => return Some(Value::Nil),
@@ -150,7 +153,7 @@ fn parse_scalar(text: &str) -> Option<Value> {
     quoted.or_else(|| text.strip_prefix(':')).map(Value::text)
 }
 
-/// An EDN map of names to scalars: `{:x 0 :y 0}`.
+/// Parses an EDN map of names to scalars, such as `{:x 0 :y 0}`.
 fn parse_scalar_map(text: &str) -> Option<BTreeMap<Value, Value>> {
     if text.is_empty() {
         return Some(BTreeMap::new());

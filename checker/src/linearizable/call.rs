@@ -1,14 +1,14 @@
-//! The calls of a history: its operations as a model reads them.
+//! Decodes the operations of a history into calls, the form in which a model reads them.
 
 use crate::history::{Events, OperationScratch};
 use crate::models::{Call, Model, PENDING, Specification, Undecodable};
 
 use super::split::ObjectHistory;
 
-/// Calls in a model's words.
+/// A list of calls that have been decoded for the model `M`.
 pub(crate) type DecodedCalls<M> = Vec<Call<<M as Model>::Op, <M as Model>::Ret>>;
 
-/// The calls of one part of a history, in the order of their invocations.
+/// Decodes the calls of one part of a history, in invocation order.
 pub(crate) fn decode_calls<S: Specification, E: Events>(
     specification: &S,
     part: &ObjectHistory<'_, E>,
@@ -16,7 +16,7 @@ pub(crate) fn decode_calls<S: Specification, E: Events>(
     decode_calls_where(specification, part, |_| true)
 }
 
-/// Those of them whose invocation's position in the history is wanted.
+/// Like `calls`, but only decodes the operations whose invocation position satisfies `should_include`.
 pub(crate) fn decode_calls_where<S: Specification, E: Events>(
     specification: &S,
     part: &ObjectHistory<'_, E>,
@@ -26,6 +26,7 @@ pub(crate) fn decode_calls_where<S: Specification, E: Events>(
     for &pair in part.pairs.iter().filter(|pair| should_include(pair.invoked_at as usize)) {
         let operation = part.operation(pair, &mut scratch);
         let Some((op, ret_value)) = specification.decode(&operation)? else { continue };
+        // A read without a result constrains nothing, so it is dropped.
         if ret_value.is_none() && S::Model::is_read(&op, None) {
             continue;
         }

@@ -1,10 +1,17 @@
-//! The near-linear engine for counters whose additions are all of one amount: then a sum is a number of additions.
+//! A near-linear linearizability engine for counters whose additions all have the same amount. A sum then corresponds
+//! to a number of additions.
 //!
-//! A sweep over the calls' ends takes additions as late as it can: when one returns, or when a read returns that must have
-//! seen more of them, and then the one that has to return first. So at every moment the fewest are taken, and those left
-//! are the most patient: whatever order exists, the sweep finds one (an exchange of two additions in it does no harm). A
-//! read that showed less when it was invoked, or for which too few additions were invoked when it returned, refutes. With
-//! amounts that differ the question is NP-hard (sums of subsets), and left to the general engine.
+//! The engine sweeps over the invocations and returns in order, and applies each addition as late as possible. An
+//! addition is applied when it returns, or when a read returns that must have seen more additions. In the latter case,
+//! the addition that returns first is chosen.
+//!
+//! At every point, the fewest possible additions have been applied, and the remaining additions have the latest
+//! deadlines. Swapping two additions never invalidates an order, so the sweep finds a valid order if any exists.
+//!
+//! A read is a violation if it returned fewer additions than had been applied at its invocation, or more than had been
+//! invoked by its return.
+//!
+//! With different amounts, the problem is NP-hard (subset sum) and is left to the general engine.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -14,7 +21,7 @@ use crate::models::counter::CounterOp;
 
 type CounterCall = Call<CounterOp, Option<i64>>;
 
-/// Decides, if all amounts but zero are the same.
+/// Checks linearizability. Returns `None` if the additions have different nonzero amounts.
 pub(crate) fn decide(initial: i64, calls: &[CounterCall]) -> Option<Decision> {
     let amounts = || calls.iter().filter_map(|call| if let CounterOp::Add(n) = call.op { Some(n) } else { None });
     let amount = i128::from(amounts().find(|&amount| amount != 0).unwrap_or(1));
@@ -23,7 +30,7 @@ pub(crate) fn decide(initial: i64, calls: &[CounterCall]) -> Option<Decision> {
     }
     let observed_sum = |call: &CounterCall| Some((i128::from(call.ret_value??) - i128::from(initial), amount));
     let calls_invoked_by = |end: u64| (0..calls.len()).filter(move |&index| calls[index].call <= end);
-    // of equal times a call comes before a return
+    // At equal times, an invocation sorts before a return.
     let mut endpoints: Vec<(u64, bool, usize)> = Vec::with_capacity(2 * calls.len());
     for (index, call) in calls.iter().enumerate() {
         endpoints.push((call.call, false, index));

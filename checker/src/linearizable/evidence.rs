@@ -1,9 +1,12 @@
-//! Evidence: the fewest calls that already contradict linearizability, and why, in words.
+//! Shrinks a non-linearizable history to a small counterexample, and describes the violation.
 //!
-//! Calls are removed while what is left stays illegal, but only such as could be left out of any legal history: single
-//! reads, and a model's bundles (a value's writes with all that saw it). So a removal can't create a contradiction, and
-//! what is left contradicts the whole. All of it is bounded by effort, not by time: same history, same evidence. When that
-//! is over, what is left then is the evidence: more than is needed, but as true.
+//! Calls are removed as long as the remaining history is still not linearizable. Only calls that could be removed from
+//! any valid history are candidates: single reads, and the model's *bundles*, which consist of the writes of a value
+//! and all calls that observed it. A removal therefore cannot introduce a violation, and the result proves that the
+//! full history is invalid.
+//!
+//! The work is bounded by effort rather than time, so the same history always gives the same evidence. If the effort
+//! runs out, the remaining calls become the evidence. That evidence is larger than necessary but still correct.
 
 use std::time::Duration;
 
@@ -14,38 +17,39 @@ use crate::limits::{Budget, Limits};
 use crate::models::{Call, PENDING};
 use crate::models::{Calls, Model, Specification};
 
-/// Searches that one minimisation may make.
+/// The maximum number of searches in one minimization.
 const MAX_ATTEMPTS: usize = 2_000;
-/// What a check may spend on evidence: some tenths of a second.
+/// The total effort that a check may spend on evidence. This corresponds to a few tenths of a second.
 const TOTAL_EFFORT: u64 = 30_000_000;
-/// One try may spend a quarter of what is left of that, so that a hard one does not end all.
+/// One attempt may use at most a quarter of the remaining effort, so that a hard attempt cannot exhaust the budget.
 const ATTEMPT_EFFORT_DIVISOR: u64 = 4;
-/// Each object of a check gets at least this for its evidence, or of a thousand bad ones all would go without.
+/// The minimum effort per object. Without it, a history with thousands of invalid objects would get no evidence at all.
 const MIN_EFFORT_PER_OBJECT: u64 = 10_000;
-/// At most so many operations are listed one by one.
+/// The maximum number of operations that the evidence lists individually.
 pub(super) const MAX_LISTED_OPS: usize = 200;
 
-/// What is left of the means to explain one contradiction.
+/// The remaining budget for explaining one violation.
 pub(crate) struct EvidenceBudget {
     budget: Budget,
     effort: u64,
 }
 
 impl EvidenceBudget {
-    /// For one object of a check.
+    /// Creates the evidence budget for one object of a check.
     pub(crate) fn for_object(budget: &Budget) -> EvidenceBudget {
         let effort = (TOTAL_EFFORT / budget.object_count).max(MIN_EFFORT_PER_OBJECT);
         EvidenceBudget { budget: Budget::start(Limits { time: Duration::MAX, ..budget.limits }), effort }
     }
 
-    /// Whether `calls` are illegal, if a `effort_divisor` of what is left tells that.
+    /// Searches `calls` using at most 1/`effort_divisor` of the remaining effort. Returns the point where the search
+    /// got stuck if the calls are proven not to be linearizable.
     fn find_violation<S: Specification>(
         &mut self,
         specification: &S,
         calls: &Calls<S::Model>,
         effort_divisor: u64,
     ) -> Option<DeadEnd<S::Model>> {
-        // a specification looks at all calls, by the values in them
+        // Charge for the specification's pass over all calls and their values.
         self.effort = self.effort.saturating_sub(2 * calls.len() as u64);
         let is_redundant = specification.needless(calls);
         let initial = specification.initial();
@@ -60,7 +64,7 @@ impl EvidenceBudget {
     }
 }
 
-/// Explains why `calls` are illegal; `None` if with these means they can't be shown to be.
+/// Explains why `calls` are not linearizable. Returns `None` if the violation cannot be confirmed within the budget.
 pub(crate) fn explain<S: Specification>(
     specification: &S,
     calls: &Calls<S::Model>,
@@ -70,7 +74,7 @@ pub(crate) fn explain<S: Specification>(
     Some(explain_stuck(specification, calls, stuck, evidence_budget))
 }
 
-/// The same, from where the search got stuck.
+/// Like `explain`, but starts from the point where an earlier search got stuck.
 pub(crate) fn explain_stuck<S: Specification>(
     specification: &S,
     calls: &Calls<S::Model>,
@@ -85,7 +89,7 @@ pub(crate) fn explain_stuck<S: Specification>(
     describe_violation(specification, &remaining_calls, &stuck)
 }
 
-/// The history up to a return: what was open then is pending.
+/// Truncates the history at the return time `end`. Calls that were still open at that time become pending.
 fn truncate_at<S: Specification>(calls: &Calls<S::Model>, end: u64) -> DecodedCalls<S::Model> {
     let invoked_calls = calls.iter().filter(|call| call.call <= end).cloned();
     invoked_calls
@@ -94,8 +98,8 @@ fn truncate_at<S: Specification>(calls: &Calls<S::Model>, end: u64) -> DecodedCa
         .collect()
 }
 
-/// Removes bundles of calls, many at once as long as that works, then one by one. Gives what is left and where its search
-/// gets stuck.
+/// Removes bundles of calls, first in large chunks and then one at a time. Returns the remaining calls and the point
+/// where their search gets stuck.
 fn minimize<S: Specification>(
     specification: &S,
     mut calls: DecodedCalls<S::Model>,
@@ -142,7 +146,8 @@ fn remove_calls<S: Specification>(calls: &Calls<S::Model>, removed: &[bool]) -> 
     calls.iter().zip(removed).filter(|(_, removed)| !**removed).map(|(call, _)| call.clone()).collect()
 }
 
-/// What can be left out, the oldest first; the bundles before the single reads that are in them.
+/// Returns the groups of calls that can be removed, oldest first. A bundle comes before the single reads that it
+/// contains.
 fn removal_candidates<S: Specification>(specification: &S, calls: &Calls<S::Model>) -> Vec<Vec<usize>> {
     let is_read = |call: &Call<_, _>| S::Model::is_read(&call.op, call.ret_value.as_ref());
     let single_reads = (0..calls.len()).filter(|&i| is_read(&calls[i])).map(|i| vec![i]);
@@ -188,7 +193,7 @@ fn describe_violation<S: Specification>(
     }
 }
 
-/// A read that needs no other operation to be wrong: all that could have written what it shows came too late.
+/// Describes a read that is invalid on its own, because no operation had written its result in time.
 fn never_written_evidence<Op, Ret>(read: &Call<Op, Ret>, description: &str, is_read: bool) -> Evidence {
     let reason = if is_read {
         "returned a value that no operation had written yet"
@@ -206,7 +211,8 @@ fn never_written_evidence<Op, Ret>(read: &Call<Op, Ret>, description: &str, is_r
     }
 }
 
-/// One call, and which of the others it came after, leaving out those that others of these already came after.
+/// Describes one call and its direct predecessors in real-time order. Predecessors that follow by transitivity are
+/// omitted.
 fn describe_step<Op, Ret>(calls: &[Call<Op, Ret>], call: &Call<Op, Ret>, description: &str) -> String {
     let predecessors = || calls.iter().filter(|other| other.ret < call.call);
     let latest_invocation = predecessors().map(|other| other.call).max().unwrap_or_default();

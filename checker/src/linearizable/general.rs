@@ -1,10 +1,17 @@
-//! The general engine: a depth-first search for a legal order, after Wing & Gong 1993 with the memory of Lowe 2017.
+//! The general engine: a depth-first search for a legal order (Wing & Gong 1993), with the memoization of Lowe 2017.
 //!
-//! A configuration is the set of calls taken so far and the state that they leave. All calls returned before a point are
-//! taken, all invoked after it are not, so it is remembered as the highest call taken, the few below it that are not, the
-//! pending calls taken, and the state: no set over the whole history. Three rules shorten the search and lose nothing:
-//! a call that only reads is taken as soon as it fits; of equal pending calls the oldest is taken first; and a pending
-//! call that changes nothing is never taken. The search is a loop over a stack of its own: no recursion.
+//! A configuration is the set of calls linearized so far, plus the resulting model state. At any point in the history,
+//! all calls that have returned are linearized, and no call that is invoked later is. A configuration therefore needs
+//! no bit set over the whole history. It is stored as the highest linearized call, the few lower calls that are not
+//! linearized, the linearized pending calls, and the state.
+//!
+//! Three rules prune the search without changing its result:
+//!
+//! * A read-only call is linearized as soon as it is legal.
+//! * Equal pending calls are linearized oldest first.
+//! * A pending call that would not change the state is never linearized.
+//!
+//! The search uses an explicit stack instead of recursion.
 
 use hashbrown::HashMap;
 
@@ -15,33 +22,34 @@ use crate::hash::BuildWordHasher;
 use crate::limits::Budget;
 use crate::models::{Call, Calls, Model};
 
-/// What a search found.
+/// The result of a search for a legal order.
 #[derive(Clone, Debug)]
 pub(crate) enum SearchResult<M> {
-    /// An order exists.
+    /// A legal order exists.
     Linearizable,
-    /// No order exists.
+    /// No legal order exists.
     NotLinearizable(DeadEnd<M>),
-    /// A bound was reached.
+    /// The search reached a resource limit.
     Unknown(Cause),
 }
 
-/// Where every order breaks down.
+/// The furthest point in the history that a failed search reached.
 #[derive(Clone, Debug)]
 pub(crate) struct DeadEnd<M> {
-    /// Position of the first call whose return can't be explained.
+    /// The position of the first call whose result no order can explain.
     pub(crate) culprit: usize,
-    /// States in which it could have taken effect, the first few.
+    /// The model states in which the culprit could have taken effect, up to `MAX_REPORTED_STATES` of them.
     pub(crate) states: Vec<M>,
 }
 
-/// Looks for a legal order of `calls`, which are in the order of their invocations; pending calls for which `skippable`
-/// is true are left out.
+/// Searches for a legal order of `calls`, which must be sorted by invocation time. Pending calls that are marked in
+/// `skippable` are skipped.
 pub(crate) fn search<M: Model>(initial: &M, calls: &Calls<M>, skippable: &[bool], budget: &Budget) -> SearchResult<M> {
     search_with_effort_limit(initial, calls, skippable, budget, &mut u64::MAX.clone())
 }
 
-/// The same with a bound on the effort, which is the same on every machine, as time is not. What was spent is taken off it.
+/// Like [`search`], but limits the work to `effort` units and subtracts the units used from `effort`. Unlike a timeout,
+/// this limit gives the same result on every machine.
 pub(crate) fn search_with_effort_limit<M: Model>(
     initial: &M,
     calls: &Calls<M>,
@@ -57,9 +65,11 @@ pub(crate) fn search_with_effort_limit<M: Model>(
     result
 }
 
-/// Bytes that a search of so many calls takes before its first step, with the calls themselves.
+/// Returns the number of bytes that a search over `calls` calls needs before its first step, including the calls
+/// themselves.
 pub(crate) fn min_memory_bytes<M: Model>(calls: usize) -> usize {
-    // completed or pending with its twin, next, prev, and a stack that grows by doubling
+    // Each call needs four `u32` entries (`completed` or `pending`, `twin`, `next` and `prev`) and room on a stack that
+    // grows by doubling.
     let overhead_per_call = 4 * size_of::<u32>() + 3 * size_of::<Frame>();
     calls * (size_of::<Call<M::Op, M::Ret>>() + overhead_per_call)
 }
@@ -70,16 +80,16 @@ fn positions_where(len: usize, keep: impl Fn(usize) -> bool) -> Vec<u32> {
 
 const NONE: u32 = u32::MAX;
 const MAX_REPORTED_STATES: usize = 16;
-/// What it takes to look up a configuration, beside looking at a call.
+/// The effort charged for looking up a configuration. Examining a call costs 1.
 const LOOKUP_COST: u64 = 20;
 
-/// A call taken, and what it takes to put it back.
+/// A linearized call, with the previous values that backtracking must restore.
 struct Frame {
-    /// Its place among the completed calls, or beyond them among the pending ones.
+    /// The call's index in `completed`. Pending calls are numbered after the list's anchor.
     index: u32,
     state: u32,
     high_water: u32,
-    /// Taken as a read that fits: there is nothing else to try in its stead.
+    /// Whether the call is a legal read. Backtracking does not need to try alternatives to such a read.
     forced: bool,
 }
 
@@ -87,24 +97,26 @@ struct Search<'c, M: Model> {
     calls: &'c Calls<M>,
     completed: Vec<u32>,
     pending: Vec<u32>,
-    /// For each pending call the youngest older one that is equal.
+    /// For each pending call, the closest earlier pending call with an equal operation, or `NONE`.
     prev_equal: Vec<u32>,
     pending_linearized: Vec<u32>,
-    /// A ring of the completed calls not taken yet; its anchor is one past the last.
+    /// A circular doubly linked list of the completed calls that are not yet linearized. The anchor (sentinel) has
+    /// index `completed.len()`.
     next: Vec<u32>,
     prev: Vec<u32>,
     states: States<M>,
     seen: VisitedSet,
     stack: Vec<Frame>,
     state: u32,
-    /// One more than the highest place taken.
+    /// One more than the highest index of a linearized completed call.
     high_water: u32,
-    /// The least return of a call not taken: what is invoked later can't be next.
+    /// The earliest return time of any call that is not yet linearized. A call invoked after this time cannot be
+    /// linearized next.
     horizon: u64,
     key: Vec<u32>,
     furthest_horizon: u64,
     furthest_states: Vec<u32>,
-    /// Calls looked at, and words of configurations and states written.
+    /// The effort used so far: calls examined, plus words written for configurations and states.
     effort_spent: u64,
     next_time_check: u64,
 }
@@ -182,9 +194,9 @@ impl<'c, M: Model> Search<'c, M> {
         }
     }
 
-    /// The cause, once the time or the effort is over.
+    /// Returns the cause if the search has run out of time or effort.
     fn exceeded_limit(&mut self, budget: &Budget, effort: u64) -> Option<Cause> {
-        /// Effort between two looks at the clock.
+        /// The effort between two checks of the clock.
         const TIME_CHECK_INTERVAL: u64 = 10_000;
         if self.effort_spent > effort {
             return Some(Cause::States(budget.limits.states));
@@ -196,7 +208,7 @@ impl<'c, M: Model> Search<'c, M> {
         budget.out_of_time()
     }
 
-    /// Takes every read that fits; sets the horizon.
+    /// Linearizes every read that is legal in the current state, and updates `horizon`.
     fn linearize_reads(&mut self) {
         self.horizon = u64::MAX;
         let mut index = self.next[self.anchor() as usize];
@@ -217,7 +229,8 @@ impl<'c, M: Model> Search<'c, M> {
         }
     }
 
-    /// Takes the next call that can be taken, of those behind the place `after`; the anchor is before all.
+    /// Linearizes the first legal call whose index follows `after`. Pass the anchor to start from the beginning.
+    /// Returns `false` if there is no such call.
     fn advance(&mut self, after: u32) -> bool {
         let anchor = self.anchor();
         if after <= anchor {
@@ -285,7 +298,8 @@ impl<'c, M: Model> Search<'c, M> {
         self.pending_linearized[pending as usize / 32] ^= 1 << (pending % 32);
     }
 
-    /// Puts back the last call that had alternatives, and the reads after it; gives its place.
+    /// Undoes the last call that had alternatives, and the reads linearized after it. Returns the index of that call,
+    /// or `None` if the search is exhausted.
     fn backtrack(&mut self) -> Option<u32> {
         loop {
             let Frame { index, state, high_water, forced } = self.stack.pop()?;
@@ -322,7 +336,7 @@ impl<'c, M: Model> Search<'c, M> {
             self.key.push(self.high_water - index);
             index = self.next[index as usize];
         }
-        // no distance is zero, so that the words after it can't be taken for distances
+        // Distances are never zero, so a zero separates them from the bit set that follows.
         self.key.push(0);
         self.key.extend_from_slice(&self.pending_linearized);
         self.effort_spent += LOOKUP_COST + self.key.len() as u64;

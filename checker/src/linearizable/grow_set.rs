@@ -1,10 +1,13 @@
-//! The near-linear engine for sets that only grow and whose elements are added once: the reads tell the order.
+//! The near-linear engine for grow-only sets in which each element is added once. The reads determine the order.
 //!
-//! The sets that were read have to be a chain, each a part of the next. An element's addition lies between the last read
-//! without it and the first one with it, so that calls fall into slots, of which the order is forced and inside of which
-//! nothing is: additions of what the smallest set holds, reads of it, additions of what the next one holds more, and so
-//! on, at last those that no read shows. A legal order exists iff no call of a later slot returned before one of an earlier
-//! slot was invoked (two slots that are in order pairwise are so altogether: Gibbons & Korach 1997, section 4, of clusters).
+//! The sets that were read must form a chain, with each set a subset of the next. An element's add takes effect between
+//! the last read that lacks the element and the first read that contains it. The calls therefore fall into slots: the
+//! adds of the smallest set's elements, the reads of that set, the adds of the next set's extra elements, and so on.
+//! The last slot holds the adds that no read observed. The order of the slots is fixed, and the order within a slot is
+//! free.
+//!
+//! A legal order exists if and only if no call in a later slot returned before a call in an earlier slot was invoked.
+//! Checking pairs of slots is sufficient (Gibbons & Korach 1997, section 4, shows this for clusters).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,13 +21,13 @@ use crate::models::set::SetOp;
 
 type SetCall = Call<SetOp, Option<Arc<BTreeSet<Value>>>>;
 
-/// A read by its position, with the elements that it showed.
+/// The position of a read, and the elements that it returned.
 type Read<'c> = (usize, &'c BTreeSet<Value>);
 
-/// Slots with their calls, in order.
+/// Sorted `(slot, call position)` pairs.
 type Slots = Vec<(usize, usize)>;
 
-/// Decides, if every element is added once.
+/// Decides whether `calls` are linearizable. Returns `None` if an element is added more than once.
 pub(crate) fn decide(calls: &[SetCall]) -> Option<Decision> {
     let mut adds: HashMap<&Value, usize, BuildWordHasher> = HashMap::default();
     let mut reads: Vec<Read<'_>> = Vec::new();
@@ -52,7 +55,7 @@ pub(crate) fn decide(calls: &[SetCall]) -> Option<Decision> {
     Some(match find_order_violation(calls, &slots) {
         None => Decision::Linearizable,
         Some((first, second)) => {
-            // of two additions a read has to tell which came first
+            // If both calls are adds, the counterexample needs a read that shows which add came first.
             let first_observing_read = |position: usize| match &calls[position].op {
                 SetOp::Add(element) => reads.iter().find(|(_, elements)| elements.contains(element)).map(|read| read.0),
                 SetOp::Read | SetOp::Remove(_) => None,
@@ -66,7 +69,7 @@ pub(crate) fn decide(calls: &[SetCall]) -> Option<Decision> {
     })
 }
 
-/// The slot of each call that has one; an `Err` names calls that already contradict each other.
+/// Assigns calls to slots. On failure, returns the anomaly's name and the calls that contradict each other.
 fn assign_slots<'c>(
     calls: &[SetCall],
     adds: &HashMap<&'c Value, usize, BuildWordHasher>,
@@ -99,7 +102,7 @@ fn assign_slots<'c>(
     Ok(slots)
 }
 
-/// Two calls, of which the one that has to come first was invoked after the other had returned.
+/// Finds calls `(a, b)` where `a` is in an earlier slot than `b`, but was invoked after `b` returned.
 fn find_order_violation(calls: &[SetCall], slots: &[(usize, usize)]) -> Option<(usize, usize)> {
     let mut first: Option<usize> = None;
     for slot in slots.chunk_by(|a, b| a.0 == b.0) {

@@ -1,26 +1,27 @@
-//! A height for each of many places: raised over a range at once, and searched for a place that is high enough, each in
-//! logarithmic time. A segment tree whose nodes remember by how much all below them was raised.
+//! A segment tree that stores a height at each position. Adding to a range and searching a range for a minimum height
+//! both take logarithmic time.
 
 use std::ops::Range;
 
-/// Lower than any height that is looked for; half of the least number, so that it can be lowered once more by as much.
+/// A height below any height that is searched for. It is half of `i32::MIN`, so it can be added twice without overflow.
 pub(crate) const LOW: i32 = i32::MIN / 2;
 
-/// Of a node: the greatest height below it, and by how much everything below it was raised since.
+/// A tree node. `max_height` is the maximum height in the subtree. `lazy_add` is the amount added to the whole subtree,
+/// which the children do not include.
 #[derive(Clone, Copy)]
 struct Node {
     max_height: i32,
     lazy_add: i32,
 }
 
-/// The heights.
+/// An array of heights, stored as a segment tree.
 pub(crate) struct Heights {
-    /// The root is 1; the children of `n` are `2 * n` and one more.
+    /// The root is at index 1. The children of node `n` are `2 * n` and `2 * n + 1`.
     nodes: Vec<Node>,
 }
 
 impl Heights {
-    /// So many places of one height.
+    /// Creates a tree with at least `len` positions, all set to `height`.
     pub(crate) fn filled(len: usize, height: i32) -> Heights {
         let node = Node { max_height: height, lazy_add: 0 };
         Heights { nodes: vec![node; 2 * len.next_power_of_two()] }
@@ -30,7 +31,7 @@ impl Heights {
         0..self.nodes.len() / 2
     }
 
-    /// Raises the places of a range.
+    /// Adds `delta` to the height of every position in `range`.
     pub(crate) fn raise(&mut self, range: Range<usize>, delta: i32) {
         self.raise_subtree(1, self.full_range(), &range, delta);
     }
@@ -51,7 +52,7 @@ impl Heights {
         self.nodes[node].max_height = children_max + self.nodes[node].lazy_add;
     }
 
-    /// The first place of a range that is at least so high.
+    /// Returns the first position in `range` whose height is at least `min_height`.
     pub(crate) fn find(&self, range: &Range<usize>, min_height: i32) -> Option<usize> {
         self.find_in_subtree(1, self.full_range(), range, min_height)
     }

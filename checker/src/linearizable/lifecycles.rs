@@ -1,4 +1,5 @@
-//! The way of every value through a queue or a stack, where each goes in once: what the engines of both begin with.
+//! Finds the calls that insert and remove each value of a queue or stack. The queue and stack engines both start from
+//! this data, and both require that each value is inserted once.
 
 use hashbrown::HashMap;
 
@@ -6,42 +7,42 @@ use super::{Call, Decision};
 use crate::Value;
 use crate::hash::BuildWordHasher;
 
-/// What a call did to the values in the object.
+/// The effect of a call on the contents of the queue or stack.
 pub(super) enum Effect<'a> {
-    /// This value was to go in.
+    /// The call inserted this value, or may have inserted it.
     Insert(&'a Value),
-    /// This one came out.
+    /// The call removed this value.
     Remove(&'a Value),
-    /// Nothing was there.
+    /// The call found the container empty.
     Empty,
-    /// Whatever came out, if anything did, nobody knows.
+    /// The call is a pending removal, so it may have removed any value or none.
     PendingRemove,
 }
 
-/// A value's way, by the positions of its calls.
+/// The positions of the calls that inserted and removed one value.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Lifecycle {
-    /// The call that puts it in.
+    /// The call that inserted the value.
     pub(super) insert: Option<usize>,
-    /// The call that takes it out.
+    /// The call that removed the value.
     pub(super) remove: Option<usize>,
-    /// The second one that does.
+    /// A second call that removed the same value, if any.
     duplicate_remove: Option<usize>,
 }
 
-/// What all calls did.
+/// The calls of a history, grouped by their effect.
 #[derive(Default)]
 pub(super) struct Lifecycles {
-    /// The way of each value, in the order of their first calls.
+    /// The lifecycle of each value, in order of first appearance.
     pub(super) values: Vec<Lifecycle>,
-    /// The calls that found nothing.
+    /// The calls that found the container empty.
     pub(super) empty_removes: Vec<usize>,
-    /// The calls that may have taken anything.
+    /// The pending removals, which may have removed any value.
     pub(super) pending_removes: Vec<usize>,
 }
 
 impl Lifecycles {
-    /// `None` if some value was put in twice.
+    /// Groups `calls` by value. Returns `None` if a value was inserted twice.
     pub(super) fn from_calls<O, R>(
         calls: &[Call<O, R>],
         effect_of: impl Fn(&Call<O, R>) -> Effect<'_>,
@@ -76,8 +77,8 @@ impl Lifecycles {
         Some(lifecycles)
     }
 
-    /// A value that came out without or before going in, or twice; the anomalies are called `never_inserted_name` and
-    /// `removed_early_name`.
+    /// Finds a value that was removed twice, removed without being inserted, or removed before it was inserted.
+    /// `never_inserted_name` and `removed_early_name` are the anomaly names for the last two cases.
     pub(super) fn find_invalid_removal<O, R>(
         &self,
         calls: &[Call<O, R>],

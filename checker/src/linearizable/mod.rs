@@ -1,10 +1,12 @@
-//! Linearizability (Herlihy & Wing 1990): every operation takes effect at one point between its invocation and its
-//! completion. A front that picks between three engines:
+//! Checks linearizability (Herlihy & Wing 1990): every operation takes effect at one point between its invocation and
+//! its completion.
 //!
-//! * near-linear ones where every value is used once: `near_linear` for registers (zones after Gibbons & Korach 1997),
-//!   `unique_queue`, `unique_stack`, `grow_set`, and `even_counter` where all amounts are the same;
-//! * `general`, a bounded search after Wing, Gong & Lowe, for every [`Model`](crate::models::Model);
-//! * `porcupine`, porcupine-rs as a second opinion, if the feature `porcupine` is on.
+//! This module chooses between three kinds of engine:
+//!
+//! * Near-linear engines apply when every value is used once: `near_linear` for registers (the zones of Gibbons &
+//!   Korach 1997), `unique_queue`, `unique_stack` and `grow_set`. `even_counter` applies when all increments are equal.
+//! * `general` is a bounded search (Wing, Gong & Lowe) that works for every [`Model`](crate::models::Model).
+//! * `porcupine` uses porcupine-rs as a cross-check. It requires the `porcupine` feature.
 
 mod by_name;
 mod call;
@@ -58,56 +60,58 @@ use split::{ObjectHistory, Split};
 #[doc(hidden)]
 pub use crate::compat::linearizable_aliases::*;
 
-/// Who decides.
+/// The algorithm that decides linearizability.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Engine {
-    /// A near-linear engine where one applies, else the general one.
+    /// Uses a near-linear engine if one applies, and the general engine otherwise.
     #[default]
     Own,
-    /// The general engine always.
+    /// Always uses the general engine.
     General,
-    /// porcupine-rs, with the feature `porcupine`. Its invalid verdicts carry our evidence.
+    /// Uses porcupine-rs, which requires the `porcupine` feature. netsplit still computes the evidence for an invalid
+    /// verdict.
     Porcupine,
-    /// Own and porcupine-rs, with the same feature, which have to agree: see [`is_disagreement`].
+    /// Runs both `Own` and `Porcupine`, which must agree. Requires the `porcupine` feature. See [`is_disagreement`].
     Both,
 }
 
 /// Decides whether a history is linearizable with respect to a specification.
 #[derive(Clone, Debug)]
 pub struct Linearizable<S> {
-    /// What the object is.
+    /// The sequential specification of the object under test.
     pub specification: S,
-    /// How far to search.
+    /// The resource limits for the search.
     pub limits: Limits,
-    /// Who decides.
+    /// The algorithm that decides linearizability.
     pub engine: Engine,
 }
 
-/// As many objects are searched through at once at most, each with an equal share of the means: a number that is the same on
-/// every machine, or the verdict on a hard object would depend on its cores.
+/// The maximum number of objects checked concurrently. Each object gets an equal share of the budget. The number is
+/// fixed so that the verdict on a hard object does not depend on the machine's core count.
 const MAX_CONCURRENT_OBJECTS: usize = 16;
 
 const DISAGREEMENT: &str = "the engines disagree";
 
-/// Whether a verdict says that two engines of [`Engine::Both`] gave opposite answers: a bug in one of them, never a finding.
+/// Returns whether `verdict` reports that the two engines of [`Engine::Both`] disagreed. A disagreement is a bug in an
+/// engine, not in the system under test.
 pub fn is_disagreement(verdict: &Verdict) -> bool {
     matches!(verdict, Verdict::Unknown(Cause::Undecided(reason)) if reason.starts_with(DISAGREEMENT))
 }
 
 impl<S: Specification<Model: 'static>> Linearizable<S> {
-    /// With the default limits.
+    /// Creates a checker with the default limits and the default engine.
     pub fn new(specification: S) -> Linearizable<S> {
         Linearizable { specification, limits: Limits::default(), engine: Engine::Own }
     }
 
-    /// With other limits.
+    /// Sets the resource limits.
     #[must_use]
     pub fn limits(mut self, limits: Limits) -> Linearizable<S> {
         self.limits = limits;
         self
     }
 
-    /// With another engine.
+    /// Sets the engine.
     #[must_use]
     pub fn engine(mut self, engine: Engine) -> Linearizable<S> {
         self.engine = engine;
@@ -197,7 +201,8 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         }
     }
 
-    /// The zones name a few calls: their explanation, if they contradict each other by themselves, else that of all.
+    /// Builds the evidence for a violation that the zone check found among the calls at `positions`. Falls back to all
+    /// of the object's calls if those calls are not contradictory on their own.
     fn zone_evidence<E: Events>(
         &self,
         part: &ObjectHistory<'_, E>,
@@ -211,7 +216,8 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         })
     }
 
-    /// The explanation of a few calls, or else of all.
+    /// Builds evidence from the calls in `suspects`. Falls back to the calls that `all_calls` returns if `suspects`
+    /// yields no explanation.
     fn evidence_from_suspects(
         &self,
         suspects: &Calls<S::Model>,
@@ -244,7 +250,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         }
         let calls = call::decode_calls(&self.specification, part)?;
         let tested = self.is_nonvacuous(&calls);
-        // the general engine as a second opinion has to find out by itself
+        // `Engine::General` serves as a cross-check, so it must not use the near-linear engines.
         let decision =
             if self.engine == Engine::General { None } else { decide_without_search(&self.specification, &calls) };
         match decision {
@@ -273,7 +279,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         Ok(ObjectResult { verdict, tested })
     }
 
-    /// The verdict on one object, if it is not valid.
+    /// Checks one object and returns its verdict, or `None` if it is valid. Sets `tested` if the check was not vacuous.
     fn check_object<E: Events>(
         &self,
         part: &ObjectHistory<'_, E>,
@@ -295,7 +301,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
     }
 }
 
-/// What a near-linear engine answers, if there is one for this object and these calls allow it.
+/// Returns the decision of a near-linear engine, or `None` if no such engine applies to this object and these calls.
 fn decide_without_search<S: Specification>(specification: &S, calls: &Calls<S::Model>) -> Option<Decision> {
     match specification.known_object(calls) {
         Some(KnownObject::Counter { initial, calls }) => even_counter::decide(initial, calls),
@@ -306,10 +312,10 @@ fn decide_without_search<S: Specification>(specification: &S, calls: &Calls<S::M
     }
 }
 
-/// The verdict on one object.
+/// The result of checking one object.
 struct ObjectResult {
     verdict: Verdict,
-    /// Whether anything in it could have refuted the claim.
+    /// Whether any operation on the object could have revealed a violation.
     tested: bool,
 }
 
@@ -349,22 +355,25 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
     }
 }
 
-/// The verdict on the object of this number, if it is not valid; it notes whether anything could have refuted the claim.
+/// A function that checks the object with the given index and returns `None` if it is valid. It sets the flag if any
+/// operation could have revealed a violation.
 type CheckObjectFn<'a> = dyn Fn(usize, &Budget, &AtomicBool) -> Option<Verdict> + Sync + 'a;
 
-/// The verdict on so many objects together. It knows no model, so that its threads are compiled once.
+/// Checks `object_count` objects in parallel and combines their verdicts. This function is not generic over the model,
+/// so the threading code is compiled only once.
 fn check_objects(object_count: usize, budget: &Budget, check_one: &CheckObjectFn<'_>) -> Verdict {
     let concurrency = object_count.min(MAX_CONCURRENT_OBJECTS);
     let budget_share = budget.share(concurrency, object_count);
     let tested = AtomicBool::new(false);
-    // of very many objects all but a few are valid
+    // Only verdicts other than valid are collected, because nearly all objects in a large history are valid.
     let non_valid_verdicts = pool::collect(object_count, pool::worker_count(concurrency), |index| {
         Some((index, check_one(index, &budget_share, &tested)?))
     });
     let mut found_violation = non_valid_verdicts.iter().any(|(_, verdict)| verdict.is_invalid());
     let mut verdict = Verdict::VALID;
     for (index, mut object_verdict) in non_valid_verdicts {
-        // what its share was too small for has all the means, if it still matters
+        // If an object exceeded its share of the budget, retry it with the full budget, unless a violation is already
+        // known.
         if concurrency > 1
             && !found_violation
             && matches!(object_verdict, Verdict::Unknown(Cause::Memory(_) | Cause::States(_)))
@@ -387,8 +396,8 @@ mod tests {
     use super::{Options, by_name, register};
     use crate::history::notation::anomalies;
 
-    /// Writes at the same time, some of them equal, of which not the last one tried comes last: no zone decides, and a
-    /// search has to turn back.
+    /// Returns a history of concurrent writes that forces the search to backtrack. Duplicate values rule out the zone
+    /// check, and the read observes a write other than the last one that the search tries.
     fn hard_history(key: &str) -> String {
         let writes = |kind: &str| -> String {
             let line = |(process, value): (usize, &u8)| format!("{process} {kind} write {key}={value}\n");

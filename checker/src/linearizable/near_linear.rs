@@ -1,60 +1,64 @@
-//! The near-linear engine: registers in which every value is written once, by zones (Gibbons & Korach 1997, section 4).
+//! The near-linear engine for registers in which every value is written once. It uses the zones of Gibbons & Korach
+//! 1997, section 4.
 //!
-//! A *cluster* is a write with the reads of its value; with compare-and-sets it is a whole chain of values, each set from
-//! the one before, because nothing can come between them. In a legal order a cluster is contiguous. A cluster's least
-//! return is f, its greatest invocation s. A must come before B if A.f < B.s, so two of which each must come before the
-//! other refute the history; and if there are no two, then there is no longer cycle either: round one of them,
-//! f(i) < s(i+1) <= f(i+2) would end below where it began.
+//! A *cluster* is a write together with the reads of its value. Values that are linked by compare-and-set operations
+//! form a single cluster, because no other write can come between them. Each cluster is contiguous in a legal order.
 //!
-//! Clusters with f < s are *forward*: two that overlap conflict. A backward one conflicts with a forward one that it is
-//! strictly inside of; two backward ones never conflict. So one sort decides.
+//! Let f be a cluster's earliest return time and s its latest invocation time. Cluster A must precede cluster B if A.f
+//! < B.s. The history is invalid if two clusters must each precede the other. If there is no such pair, there is no
+//! longer cycle either: following f(i) < s(i+1) <= f(i+2) around the cycle would give f(i) < f(i).
+//!
+//! A cluster is *forward* if f < s, and *backward* otherwise. Two forward clusters conflict if they overlap. A backward
+//! cluster conflicts with a forward cluster that strictly contains it. Two backward clusters never conflict. A single
+//! sort is therefore enough to find a conflict.
 
 use super::index::to_u32;
 
-/// The return of a call that never returned.
+/// The return time of a call that never returned.
 pub(crate) const NO_RETURN: u32 = u32::MAX;
-/// No value, in a [`Step`].
+/// Marks an absent value in a [`Step`].
 pub(crate) const NONE: u32 = u32::MAX;
-/// The number of the initial value.
+/// The ID of the initial value.
 pub(crate) const INITIAL: u32 = 0;
 
-/// A call on a register whose values have numbers below a known bound. Times begin at 1: the initial value was written at 0.
+/// A call on a register, with values replaced by small integer IDs. Times start at 1, because the initial value is
+/// written at time 0.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Step {
     pub(crate) call: u32,
-    /// [`NO_RETURN`] if it never returned; pending reads are to be left out.
+    /// The return time, or [`NO_RETURN`] if the call never returned. Pending reads must be omitted.
     pub(crate) ret: u32,
-    /// The value that it showed, or [`NONE`].
+    /// The ID of the value that the call observed, or [`NONE`].
     pub(crate) from: u32,
-    /// The value that it wrote, or [`NONE`].
+    /// The ID of the value that the call wrote, or [`NONE`].
     pub(crate) to: u32,
 }
 
-/// What the zones say. Numbers are positions in the slice of steps.
+/// The result of the zone check. Calls are identified by their positions in the slice of steps.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ZoneResult {
     Linearizable,
-    /// These calls already contradict each other.
+    /// The listed calls contradict each other.
     NotLinearizable(ZoneViolation, Vec<u32>),
-    /// Some value is written twice.
+    /// A value is written more than once, so the zone check does not apply.
     NotUnique,
 }
 
-/// In what way.
+/// The kind of violation that the zone check found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ZoneViolation {
-    /// A value was shown that nobody wrote.
+    /// A call observed a value that was never written.
     NeverWritten,
-    /// A value was shown before its write was invoked.
+    /// A call observed a value before the write of that value was invoked.
     ReadBeforeWrite,
-    /// Two compare-and-sets succeeded from one value.
+    /// Two compare-and-set operations succeeded with the same expected value.
     TwoSuccessors,
-    /// Two clusters each have to come first.
+    /// Two clusters must each precede the other.
     Conflict,
 }
 
 impl ZoneViolation {
-    /// The anomaly's name in evidence.
+    /// Returns the anomaly name used in the evidence.
     pub(crate) fn name(self) -> &'static str {
         match self {
             ZoneViolation::NeverWritten => "never-written",
@@ -65,17 +69,17 @@ impl ZoneViolation {
     }
 }
 
-/// What is known of a value.
+/// A summary of the calls that wrote or observed one value.
 #[derive(Clone, Copy)]
 struct Cluster {
-    /// The least return and its step.
+    /// The earliest return time (f in the paper). `min_return_step` is the step with that time.
     min_return: u32,
     min_return_step: u32,
-    /// The greatest invocation and its step.
+    /// The step with the latest invocation time. `max_call` is that time.
     max_call_step: u32,
     max_call: u32,
     writer: u32,
-    /// The compare-and-set that took the value away.
+    /// The compare-and-set that replaced the value, or `NONE`.
     successor: u32,
 }
 
@@ -99,12 +103,12 @@ impl Cluster {
     }
 }
 
-/// Bytes that the decision on so many calls takes: their steps, and of each a value's number, cluster and zone.
+/// Returns the bytes needed to check `calls` calls. Each call needs a step, a value ID, a cluster and a zone.
 pub(crate) fn memory_bytes(calls: usize) -> usize {
     calls * (size_of::<Step>() + 2 * size_of::<u32>() + size_of::<Cluster>() + size_of::<(u32, u32)>())
 }
 
-/// Decides; `value_count` is one more than the greatest number of a value.
+/// Decides whether `steps` are linearizable. `value_count` is one more than the highest value ID.
 pub(crate) fn decide(steps: &[Step], value_count: usize) -> ZoneResult {
     let Some(mut clusters) = init_clusters(steps, value_count) else { return ZoneResult::NotUnique };
     let effective_cas = find_effective_pending_cas(steps, &clusters);
@@ -160,7 +164,7 @@ fn with_writer(cluster: &Cluster, calls: [u32; 2]) -> Vec<u32> {
     (cluster.writer != NONE).then_some(cluster.writer).into_iter().chain(calls).collect()
 }
 
-/// Each value's writer; `None` if it has two.
+/// Returns one cluster per value with its writer set, or `None` if a value is written twice.
 fn init_clusters(steps: &[Step], value_count: usize) -> Option<Vec<Cluster>> {
     let mut clusters = vec![NO_CLUSTER; value_count.max(1)];
     for (position, step) in steps.iter().enumerate() {
@@ -176,8 +180,8 @@ fn init_clusters(steps: &[Step], value_count: usize) -> Option<Vec<Cluster>> {
     Some(clusters)
 }
 
-/// Pending compare-and-sets that must have happened: those whose value somebody saw, or another of them took. The others
-/// can be left out, for nobody saw what they wrote.
+/// Returns the pending compare-and-set operations that must have taken effect. Such an operation wrote a value that was
+/// observed by a completed call or by another operation in this set. The remaining pending operations can be ignored.
 fn find_effective_pending_cas(steps: &[Step], clusters: &[Cluster]) -> Bits {
     let is_pending_cas = |step: &Step| step.ret == NO_RETURN && step.from != NONE && step.to != NONE;
     let mut effective_cas = Bits::default();
@@ -197,7 +201,7 @@ fn find_effective_pending_cas(steps: &[Step], clusters: &[Cluster]) -> Bits {
     effective_cas
 }
 
-/// A set of small numbers; empty until it has room.
+/// A bit set of step positions. The vector must be sized before `set` is called.
 #[derive(Default)]
 struct Bits(Vec<u64>);
 
@@ -211,8 +215,8 @@ impl Bits {
     }
 }
 
-/// Joins each chain of values into the cluster of its first, the chain's own order checked. What is left over is a cycle
-/// of compare-and-sets that nobody can have begun.
+/// Merges each compare-and-set chain into the cluster of its first value, and checks the order within the chain. Any
+/// links that remain form a cycle that no write could have started, which is a violation.
 fn join_chains(steps: &[Step], clusters: &mut [Cluster]) -> Result<(), ZoneResult> {
     let is_link = |cluster: &Cluster| cluster.writer != NONE && steps[cluster.writer as usize].from != NONE;
     for root in 0..clusters.len() {
@@ -224,7 +228,8 @@ fn join_chains(steps: &[Step], clusters: &mut [Cluster]) -> Result<(), ZoneResul
         while last.successor != NONE {
             let value = steps[last.successor as usize].to as usize;
             let next_cluster = clusters[value];
-            // stage by stage: all of one value, then the compare-and-set, then all of the next
+            // The required order is: all calls on one value, then the compare-and-set, then all calls on the next
+            // value.
             let link = &steps[last.successor as usize];
             if link.ret < merged.max_call {
                 return Err(ZoneResult::NotLinearizable(
@@ -244,7 +249,7 @@ fn join_chains(steps: &[Step], clusters: &mut [Cluster]) -> Result<(), ZoneResul
             if next_cluster.max_call > merged.max_call {
                 (merged.max_call, merged.max_call_step) = (next_cluster.max_call, next_cluster.max_call_step);
             }
-            // its own cluster is part of the root's now
+            // This value's cluster is merged into the root's cluster.
             clusters[value] = NO_CLUSTER;
             last = next_cluster;
         }
@@ -265,7 +270,8 @@ fn join_chains(steps: &[Step], clusters: &mut [Cluster]) -> Result<(), ZoneResul
     }
 }
 
-/// The calls, with the writers of all values that they saw: without these, others would seem to contradict each other.
+/// Returns `calls` plus, transitively, the writers of the values that they observed. Without those writers, the calls
+/// would appear to show a different anomaly.
 pub(crate) fn with_writers(steps: &[Step], value_count: usize, calls: &[u32]) -> Vec<u32> {
     let Some(clusters) = init_clusters(steps, value_count) else { return calls.to_vec() };
     let mut calls = calls.to_vec();
@@ -287,7 +293,7 @@ fn sorted_unique(calls: impl IntoIterator<Item = u32>) -> Vec<u32> {
     calls
 }
 
-/// Looks for two clusters each of which has to come first.
+/// Searches for two clusters that must each precede the other.
 fn find_conflict(clusters: &[Cluster]) -> ZoneResult {
     let zone = |value: u32| &clusters[value as usize];
     let mut forward: Vec<(u32, u32)> = Vec::new();
@@ -314,7 +320,8 @@ fn find_conflict(clusters: &[Cluster]) -> ZoneResult {
             continue;
         }
         let earlier_count = forward.partition_point(|&(f, _)| f < cluster.max_call);
-        // forward zones are disjoint by now: of those that begin before this one, only the last can end after it
+        // The forward zones are disjoint at this point. Among the zones that start before this cluster, only the last
+        // can end after it.
         if earlier_count > 0 && cluster.min_return < zone(forward[earlier_count - 1].1).max_call {
             return conflict_between(forward[earlier_count - 1].1, to_u32(value));
         }

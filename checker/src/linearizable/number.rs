@@ -1,7 +1,7 @@
-//! Values under small numbers, so that clusters are a table.
+//! Maps values to small integer IDs, so that clusters can be stored in an array.
 //!
-//! Twice: all values of a history while its events are paired, whatever their object, and then those of one object, with
-//! no gaps.
+//! Values are numbered twice. All values in the history get a global ID while events are paired. The values of each
+//! object then get consecutive local IDs.
 
 use hashbrown::HashMap;
 
@@ -9,20 +9,20 @@ use super::near_linear::{INITIAL, NONE};
 use crate::Value;
 use crate::hash::BuildWordHasher;
 
-/// In place of a number: an operation's step was not read directly, and is left to the decoding.
+/// A placeholder ID for an operation whose register step was not read directly. The operation must be decoded later.
 pub(crate) const UNDECODED: u32 = NONE - 1;
 
-/// The numbers of all values of a history. Whole numbers are usually counted up: a small one is its own number and one;
-/// others have numbers above those, by their hash.
+/// The global IDs of all values in a history. Workloads usually write consecutive integers, so a small integer `n` gets
+/// the ID `n + 1`. Other values get higher IDs from a hash map.
 pub(crate) struct ValueIds {
     initial: Value,
-    /// Whole numbers are small below this.
+    /// Non-negative integers below this limit get their IDs without a hash lookup.
     dense: u32,
     others: HashMap<Value, u32, BuildWordHasher>,
 }
 
 impl ValueIds {
-    /// For a history of so many events.
+    /// Creates the table for a history with `event_count` events.
     pub(crate) fn new(initial: &Value, event_count: usize) -> ValueIds {
         let dense_limit = u32::try_from(event_count).unwrap_or(u32::MAX).min(1 << 30);
         ValueIds { initial: initial.clone(), dense: dense_limit, others: HashMap::default() }
@@ -47,7 +47,7 @@ impl ValueIds {
         })
     }
 
-    /// The value's number, or [`NONE`].
+    /// Returns the value's ID, assigning an ID if necessary. Returns [`NONE`] for `None`.
     pub(crate) fn intern_optional(&mut self, value: Option<&Value>) -> u32 {
         value.map_or(NONE, |value| self.intern(value))
     }

@@ -6,19 +6,20 @@ use super::index::to_u32;
 use crate::Value;
 use crate::hash::BuildWordHasher;
 
-/// The objects of a history under numbers, in the order in which they first appear.
+/// Assigns IDs to the objects of a history, in order of first appearance.
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct Objects {
     ids: HashMap<Value, u32, BuildWordHasher>,
-    /// By the address of a key's text: events about one object mostly share it, and comparing texts means fetching them.
+    /// A cache of IDs, keyed by the address of the key's text. Events on one object usually share that allocation, and
+    /// comparing addresses avoids loading the text.
     by_address: HashMap<usize, u32, BuildWordHasher>,
     pub(super) keys: Vec<Value>,
-    /// Each pair's object; empty as long as there is only one.
+    /// The object ID of each pair. This stays empty while there is only one object.
     pub(super) pair_objects: Vec<u32>,
 }
 
 impl Objects {
-    /// The next pair, after so many, is about this object.
+    /// Records that the next pair operates on `key`. `pair_count` is the number of earlier pairs.
     pub(crate) fn add(&mut self, key: &Value, pair_count: usize) {
         if self.pair_objects.is_empty() && self.keys.first().is_some_and(|only_key| keys_equal(only_key, key)) {
             return;
@@ -40,21 +41,21 @@ impl Objects {
         if id == next_id {
             self.keys.push(key.clone());
         }
-        // not where each event has a text of its own
+        // Cap the cache, which would be useless if every event had its own copy of the text.
         if let (Some(address), true) = (address, self.by_address.len() < 2 * self.keys.len()) {
             self.by_address.insert(address, id);
         }
         id
     }
 
-    /// Keeps only some of the pairs.
+    /// Keeps only the pairs whose index satisfies `keep`.
     pub(crate) fn retain(&mut self, keep: impl Fn(usize) -> bool) {
         let mut indices = 0..;
         self.pair_objects.retain(|_| indices.next().is_some_and(&keep));
     }
 }
 
-/// Equality that is quickest where there are no keys at all.
+/// Compares two keys, with a fast path for histories that have no keys.
 fn keys_equal(a: &Value, b: &Value) -> bool {
     (a.is_nil() && b.is_nil()) || a == b
 }

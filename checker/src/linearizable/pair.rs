@@ -1,5 +1,6 @@
-//! Invocations and completions paired in one pass over a history, for most of the time goes into fetching its events:
-//! what the checks need of an event is taken while it is at hand.
+//! Pairs invocations with their completions in a single pass over the history.
+//!
+//! Fetching events dominates the run time, so this pass also extracts the data that later checks need from each event.
 
 use super::index::to_u32;
 use super::near_linear::NONE;
@@ -10,18 +11,19 @@ use crate::limits::Budget;
 use crate::models::Specification;
 use crate::{Kind, Verdict};
 
-/// Where an operation's two events are, and its step of a register.
+/// The positions of an operation's invocation and completion, and the register values that the operation accessed.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Pair {
     pub(crate) invoked_at: u32,
     pub(crate) completed_at: u32,
-    /// The number of the value that it showed, or [`NONE`]; [`UNDECODED`] if that was not read directly.
+    /// The ID of the value that the operation observed, or [`NONE`]. [`UNDECODED`] means that the operation must still
+    /// be decoded.
     pub(crate) from: u32,
-    /// The number of the value that it left behind, or [`NONE`].
+    /// The ID of the value that the operation wrote, or [`NONE`].
     pub(crate) to: u32,
 }
 
-/// Events between two looks at the clock.
+/// The number of events between two checks of the clock.
 const TIME_CHECK_INTERVAL: usize = 1 << 14;
 
 impl Pair {
@@ -34,24 +36,26 @@ impl Pair {
     }
 }
 
-/// The clients' operations without those that failed, in the order of their invocations, with their objects and values
-/// under numbers.
+/// The client operations that did not fail, in invocation order, with the IDs of their objects and values.
 pub(crate) struct PairedHistory {
     pub(crate) pairs: Vec<Pair>,
     pub(crate) objects: Objects,
     pub(crate) value_ids: ValueIds,
-    /// Whether some failed.
+    /// Whether any operation failed.
     has_failures: bool,
 }
 
-/// Pairs a history's events; the `Err` is the verdict if they can't be, or not in time. Objects are numbered in the same
-/// pass, but many of them by another thread meanwhile: it is a table beside the cache that they wait for.
+/// Pairs the events of a history. Returns the verdict as an error if the events cannot be paired or the time limit
+/// expires.
+///
+/// Objects are normally numbered in the same pass. A large history with several objects uses a second thread for
+/// numbering, because lookups in the object table cause cache misses.
 pub(crate) fn pair_events<S: Specification>(
     events: &impl Events,
     specification: &S,
     budget: &Budget,
 ) -> Result<PairedHistory, Verdict> {
-    /// Events that are worth a thread.
+    /// The minimum number of events that justifies a second thread.
     const MIN_EVENTS_FOR_THREAD: usize = 1 << 16;
     let mut objects = Objects::default();
     let mut paired = if events.count() < MIN_EVENTS_FOR_THREAD || has_one_object(events, specification) {
@@ -71,7 +75,7 @@ pub(crate) fn pair_events<S: Specification>(
     Ok(PairedHistory { objects, ..paired })
 }
 
-/// Whether it looks so.
+/// Estimates from the first few invocations whether the history uses only one object.
 fn has_one_object<S: Specification>(events: &impl Events, specification: &S) -> bool {
     const SAMPLE_SIZE: usize = 64;
     let mut keys = invocations(events)
@@ -86,7 +90,7 @@ fn invocations(events: &impl Events) -> impl Iterator<Item = Pair> {
     (0..events.count()).filter(is_invocation).map(|event_pos| Pair::from_invocation(to_u32(event_pos)))
 }
 
-/// The objects alone.
+/// Numbers the objects without pairing the events.
 fn number_objects<S: Specification>(events: &impl Events, specification: &S) -> Objects {
     let (mut objects, mut places) = (Objects::default(), OperationScratch::default());
     for (op_index, pair) in invocations(events).enumerate() {
@@ -95,7 +99,8 @@ fn number_objects<S: Specification>(events: &impl Events, specification: &S) -> 
     objects
 }
 
-/// The pairs, those of failed operations marked by [`NO_POSITION`], with their objects if these are wanted.
+/// Pairs the events, and numbers the objects if `objects` is given. Failed operations stay in the list, with
+/// `invoked_at` set to [`NO_POSITION`].
 fn collect_pairs<S: Specification>(
     events: &impl Events,
     specification: &S,

@@ -1,17 +1,19 @@
-//! A few workers over many independent objects. The results are in the objects' order, whoever was faster.
+//! A worker pool for checking independent objects. Results are returned in object order, regardless of thread
+//! scheduling.
 
 use std::num::NonZero;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// How many workers so many pieces of work keep busy.
+/// Returns the number of workers to use for `job_count` jobs, which is at most the number of cores.
 pub(crate) fn worker_count(job_count: usize) -> usize {
     let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
     job_count.clamp(1, cores)
 }
 
-/// What `work` has to say of the numbers below `job_count`, in their order.
+/// Runs `work` on every index in `0..pieces` and returns the `Some` results in index order.
 pub(crate) fn collect<R: Send>(job_count: usize, workers: usize, work: impl Fn(usize) -> Option<R> + Sync) -> Vec<R> {
-    /// Pieces that a worker takes at once: an atomic operation each would cost more than a short history.
+    /// The maximum number of jobs that a worker claims at once. One atomic operation per job would cost more than
+    /// checking a short history.
     const MAX_BATCH_SIZE: usize = 64;
     let batch_size = (job_count / workers / 4).clamp(1, MAX_BATCH_SIZE);
     let next = AtomicUsize::new(0);

@@ -1,5 +1,7 @@
-//! The second opinion: porcupine-rs, through `check_operations` only, on a thread of its own that is abandoned when the
-//! time is over. Its event and information paths answer wrongly on a timeout.
+//! Cross-checks linearizability with porcupine-rs.
+//!
+//! porcupine-rs runs on a separate thread, which is abandoned when the time limit expires. Only `check_operations` is
+//! used, because the library's event and info APIs return wrong results on a timeout.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -15,11 +17,12 @@ use crate::limits::Budget;
 use crate::models::{Call, Calls, Model, Specification, Undecodable};
 use crate::{Cause, Evidence, Verdict};
 
-/// Our model as porcupine-rs' one. Its initial state has no argument, so that the first operation brings it.
+/// Adapts a [`Model`] to the porcupine-rs model trait. That trait's `init` takes no arguments, so a synthetic first
+/// operation supplies the initial state.
 #[derive(Clone)]
 struct Adapter<M>(PhantomData<M>);
 
-/// An operation, or the beginning.
+/// A call, or the synthetic operation that sets the initial state.
 #[derive(Clone)]
 enum Input<M: Model> {
     Begin(M),
@@ -49,7 +52,7 @@ impl<M: Model + 'static> porcupine::Model for Adapter<M> {
             (None, Input::Begin(initial)) => (true, Some(initial.clone())),
             (Some(state), Input::Call(call)) => match state.step(&call.op, call.ret_value.as_ref()) {
                 Some(next) => (true, Some(next)),
-                // what never returned has no effect where it does not fit
+                // A pending call has no effect in a state where it is not legal.
                 None => (call.is_pending(), Some(state.clone())),
             },
             _ => (false, state.clone()),
@@ -57,8 +60,10 @@ impl<M: Model + 'static> porcupine::Model for Adapter<M> {
     }
 }
 
-/// Whether `calls` are linearizable as porcupine-rs sees it, within `time`. A pending call becomes one that returns after
-/// everything; one that never took effect comes last there, where nobody sees it.
+/// Returns whether porcupine-rs finds `calls` linearizable. Fails if the check panics or takes longer than `time`.
+///
+/// A pending call is given a return time after all other events. If it never took effect, it can be ordered last, where
+/// no call observes it.
 pub(crate) fn run_porcupine<M: Model + 'static>(initial: &M, calls: &Calls<M>, time: Duration) -> Result<bool, Cause> {
     let end =
         calls.iter().flat_map(|call| [call.call, if call.is_pending() { 0 } else { call.ret }]).max().unwrap_or(0);
@@ -69,7 +74,7 @@ pub(crate) fn run_porcupine<M: Model + 'static>(initial: &M, calls: &Calls<M>, t
         op: Input::Begin(initial.clone()),
         metadata: None,
     };
-    // of equal times a call comes before a return: twice the time, and returns one later
+    // A call must precede a return with the same time, so double all times and add 1 to the return times.
     let scaled_time =
         |time: u64, offset: i64| i64::try_from(time).unwrap_or(i64::MAX / 4).min(i64::MAX / 4) * 2 + offset;
     let call_operations = calls.iter().filter(|call| !(call.is_pending() && M::is_read(&call.op, None))).map(|call| {
@@ -93,7 +98,7 @@ pub(crate) fn run_porcupine<M: Model + 'static>(initial: &M, calls: &Calls<M>, t
 }
 
 impl<S: Specification<Model: 'static>> Linearizable<S> {
-    /// The verdict of porcupine-rs on one object.
+    /// Checks one object with porcupine-rs.
     pub(super) fn check_with_porcupine<E: Events>(
         &self,
         part: &ObjectHistory<'_, E>,
@@ -114,7 +119,8 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
     }
 }
 
-/// All calls up to one, where there were too many to minimise.
+/// Returns evidence that lists every call invoked up to the culprit's return. This is the fallback when there are too
+/// many calls to minimize.
 fn unminimized_evidence<Op, Ret>(calls: &[Call<Op, Ret>], culprit: usize) -> Evidence {
     let end = calls[culprit].ret;
     let index = calls[culprit].index;
@@ -127,7 +133,8 @@ fn unminimized_evidence<Op, Ret>(calls: &[Call<Op, Ret>], culprit: usize) -> Evi
     }
 }
 
-/// What two engines say together. One that does not know leaves it to the other.
+/// Combines the results of two engines. If one verdict is unknown, the other is used. Opposite verdicts are reported as
+/// unknown.
 pub(super) fn combine_results(netsplit_result: &ObjectResult, porcupine_result: &ObjectResult) -> ObjectResult {
     let verdict = match (&netsplit_result.verdict, &porcupine_result.verdict) {
         (Verdict::Unknown(_), known) | (known, Verdict::Unknown(_)) => known.clone(),

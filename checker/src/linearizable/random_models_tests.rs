@@ -1,5 +1,7 @@
-//! Every model's engines against brute force on small random histories: drawn as some legal order would answer, half of
-//! them with one answer altered. `NETSPLIT_RANDOM_HISTORIES` says how many of all models together (20,000).
+//! Compares each model's engines with brute force on small random histories.
+//!
+//! Each history is generated from a legal order, and half of the histories then have one response replaced.
+//! `NETSPLIT_RANDOM_HISTORIES` sets the total number of histories across all models (default 20,000).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,15 +29,15 @@ use crate::models::{Call, Calls, Model, PENDING, Specification};
 type Op<S> = <<S as Specification>::Model as Model>::Op;
 type Ret<S> = <<S as Specification>::Model as Model>::Ret;
 type GeneratedCalls<S> = Vec<Call<Op<S>, Ret<S>>>;
-/// With the time at which each takes effect.
+/// Calls, each with the time at which it takes effect.
 type TimedCalls<S> = Vec<(u64, Call<Op<S>, Ret<S>>)>;
 
-/// What a model's histories are drawn from.
+/// Generates random histories for one model.
 struct Generator<S: Specification> {
     specification: S,
-    /// An operation, from a number of its own.
+    /// Generates an operation. The second argument is a number that is unique to the call.
     op: fn(&mut SplitMix, i64) -> Op<S>,
-    /// The answers that there can be, in any state.
+    /// Returns the responses that the operation could have in any state.
     responses: fn(&mut SplitMix, &Op<S>) -> Vec<Ret<S>>,
 }
 
@@ -44,7 +46,8 @@ fn pick<T: Clone>(rng: &mut SplitMix, items: &[T]) -> T {
 }
 
 impl<S: Specification> Generator<S> {
-    /// Up to seven calls at few times; each takes effect at some time in between, in which a legal answer is found.
+    /// Generates up to seven calls within a short time range. Each call takes effect at a random point in its interval
+    /// and gets a response that is legal there. Half of the histories then have one response replaced.
     fn generate_calls(&self, rng: &mut SplitMix) -> GeneratedCalls<S> {
         let time_range = 3 + rng.below(12);
         let mut order: TimedCalls<S> = (0..=rng.below(7))
@@ -84,8 +87,8 @@ impl<S: Specification> Generator<S> {
         calls
     }
 
-    /// Compares all engines on so many histories; how many were illegal and legal, and of each how many a near-linear
-    /// engine decided.
+    /// Compares all engines on `histories` histories. Returns two `[invalid, valid]` pairs: the total counts, and the
+    /// counts that a near-linear engine decided.
     fn compare(&self, histories: u64) -> [[u64; 2]; 2]
     where
         S::Model: 'static,
@@ -115,7 +118,7 @@ impl<S: Specification> Generator<S> {
                 }
                 None => {}
             }
-            // a thread for each opinion: as many as a test can afford
+            // Each porcupine-rs check starts a thread, so only a sample of the histories is cross-checked.
             #[cfg(feature = "porcupine")]
             if seed % 64 == 0 {
                 let porcupine_valid = porcupine::run_porcupine(&initial, &calls, Duration::from_mins(1)).unwrap();
@@ -126,7 +129,8 @@ impl<S: Specification> Generator<S> {
     }
 }
 
-/// Tries every order.
+/// Returns whether any order of `calls` is legal, by trying every order. `linearized` is a bit set of the calls already
+/// linearized.
 pub(super) fn brute_force<M: Model>(state: &M, calls: &Calls<M>, linearized: u32) -> bool {
     let is_remaining = |i: usize| linearized >> i & 1 == 0;
     let is_required = |i: &usize| is_remaining(*i) && !calls[*i].is_pending();
@@ -137,12 +141,13 @@ pub(super) fn brute_force<M: Model>(state: &M, calls: &Calls<M>, linearized: u32
     })
 }
 
-/// How many histories each model gets.
+/// Returns the number of histories to generate for each model.
 fn histories_per_model() -> u64 {
     random::history_count() / 10
 }
 
-/// Compares, and asks that both verdicts are common; where a near-linear engine is there, that it decides often.
+/// Compares the engines and asserts that both verdicts are common. If `near_linear` is set, also asserts that the
+/// near-linear engine often decides.
 #[track_caller]
 fn check<S: Specification<Model: 'static>>(generator: &Generator<S>, near_linear: bool) {
     let counts = generator.compare(histories_per_model());

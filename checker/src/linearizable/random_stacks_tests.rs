@@ -1,5 +1,5 @@
-//! The near-linear engine for stacks against brute force where it is hard pressed: every value is pushed once, and nearly
-//! every one popped, so that only the order or an answer that the stack was empty can be wrong.
+//! Compares the near-linear stack engine with brute force on difficult histories. Every value is pushed once and nearly
+//! every value is popped, so only the order or an empty pop can be wrong.
 
 use super::random_models_tests::brute_force;
 use super::{Decision, unique_stack};
@@ -11,7 +11,8 @@ use crate::models::{Call, PENDING};
 
 type StackCall = Call<StackOp, StackRet>;
 
-/// Up to five values at few times, each pushed and popped somewhere; and up to two pops that found nothing.
+/// Generates pushes and pops of up to five values within a short time range, plus up to two pops that found the stack
+/// empty.
 fn generate_calls(rng: &mut SplitMix) -> Vec<StackCall> {
     let (time_range, max_duration) = (2 + rng.below(20), 1 + rng.below(8));
     let mut calls = Vec::new();

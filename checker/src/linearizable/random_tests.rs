@@ -1,5 +1,6 @@
-//! All engines against brute force on small random histories of registers, among them equal time stamps, pending writes,
-//! compare-and-sets and refusals. `NETSPLIT_RANDOM_HISTORIES` says how many (20,000).
+//! Compares all engines with brute force on small random register histories. The histories include equal timestamps,
+//! pending writes, compare-and-set operations and refusals. `NETSPLIT_RANDOM_HISTORIES` sets the number of histories
+//! (default 20,000).
 
 use std::time::Duration;
 
@@ -16,7 +17,8 @@ use crate::models::{Model, Specification};
 
 type RegisterCall = Call<RegisterOp, RegisterRet>;
 
-/// Up to seven calls at up to ten times. Half of the histories write every value once.
+/// Generates up to seven calls within a short time range. In half of the histories every written value is unique, which
+/// the returned flag reports.
 fn random_calls(seed: u64) -> (Vec<RegisterCall>, bool) {
     let mut rng = SplitMix(seed);
     let unique = rng.below(2) == 0;
@@ -58,7 +60,8 @@ fn random_calls(seed: u64) -> (Vec<RegisterCall>, bool) {
     (calls, unique)
 }
 
-/// Tries every order.
+/// Returns whether any order of `calls` is legal, by trying every order. `linearized` is a bit set of the calls already
+/// linearized.
 fn brute_force(state: &Register, calls: &[RegisterCall], linearized: u32) -> bool {
     let is_remaining = |i: usize| linearized >> i & 1 == 0;
     let is_required = |i: &usize| is_remaining(*i) && !calls[*i].is_pending();
@@ -114,7 +117,7 @@ fn all_engines_agree_with_brute_force() {
                 || !unique
                 || calls.iter().any(|call| spec.register_step(&call.op, call.ret_value.as_ref()).is_none())
         );
-        // a thread for each opinion: as many as a test can afford
+        // Each porcupine-rs check starts a thread, so only a sample of the histories is cross-checked.
         #[cfg(feature = "porcupine")]
         if seed % 16 == 0 {
             let porcupine_valid = porcupine::run_porcupine(&initial, &calls, Duration::from_mins(1)).unwrap();

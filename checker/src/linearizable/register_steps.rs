@@ -11,22 +11,22 @@ use crate::hash::BuildWordHasher;
 use crate::history::{Events, OperationScratch};
 use crate::models::{Model, Specification, Undecodable};
 
-/// A part of a history as a register's steps.
+/// One object's operations, converted to register steps.
 pub(crate) struct RegisterSteps {
     pub(crate) steps: Vec<Step>,
-    /// One more than the greatest number of a value.
+    /// One more than the highest value ID.
     pub(crate) value_count: usize,
-    /// Whether an answer in it could have refuted the claim.
+    /// Whether any response could have revealed a violation.
     pub(crate) tested: bool,
 }
 
-/// The numbers of one object's values, without gaps.
+/// Consecutive IDs for the values of one object.
 struct LocalIds<'s> {
     global_ids: &'s ValueIds,
-    /// By the history's number, where that is small; zero if there is none yet.
+    /// Local IDs, indexed by small global IDs. Zero means that no local ID is assigned yet.
     dense: Vec<u32>,
     sparse: HashMap<u32, u32, BuildWordHasher>,
-    /// Values that only decoding showed.
+    /// Local IDs of values that first appeared during decoding and have no global ID.
     decoded_ids: HashMap<Value, u32, BuildWordHasher>,
     count: u32,
 }
@@ -50,7 +50,7 @@ impl<'s> LocalIds<'s> {
             *local
         } else {
             if self.sparse.is_empty() {
-                // one allocation for a short history
+                // Reserve enough that a short history needs only one allocation.
                 self.sparse.reserve(self.dense.len().min(64) / 2);
             }
             *self.sparse.entry(global_id).or_insert(next_id)
@@ -71,7 +71,8 @@ impl<'s> LocalIds<'s> {
     }
 }
 
-/// The steps of a part; `Ok(None)` if some operation is none of a register's.
+/// Converts the operations in `part` to register steps. Returns `Ok(None)` if any operation is not a register
+/// operation.
 pub(crate) fn register_steps<S: Specification, E: Events>(
     specification: &S,
     part: &ObjectHistory<'_, E>,

@@ -1,4 +1,5 @@
-//! The memory of a search: each model state once, each configuration once, as a few words, and never past a bound.
+//! Memoization tables for the general search. Each model state and each configuration is stored once, in compact form,
+//! within the search's limits.
 
 use std::hash::Hash;
 
@@ -8,7 +9,7 @@ use crate::Cause;
 use crate::hash::hash_of;
 use crate::limits::Limits;
 
-/// Model states, each under a number.
+/// An interning table that gives each model state an ID.
 pub(crate) struct States<M> {
     values: Vec<M>,
     table: HashTable<u32>,
@@ -22,7 +23,7 @@ impl<M: Hash + Eq + Clone> States<M> {
         states
     }
 
-    /// The number of a state that occupies `bytes`.
+    /// Returns the ID of `state`, adding the state if it is new. `bytes` is the state's size, including heap data.
     pub(crate) fn intern(&mut self, state: M, bytes: usize) -> u32 {
         let values = &mut self.values;
         let entry =
@@ -43,7 +44,7 @@ impl<M: Hash + Eq + Clone> States<M> {
         &self.values[id as usize]
     }
 
-    /// Bytes occupied, counting a growth that the next number may need.
+    /// Returns the bytes in use, including any reallocation that the next new state would cause.
     fn bytes(&self) -> usize {
         self.bytes
             + peak_vec_bytes(self.values.len(), self.values.capacity(), size_of::<M>())
@@ -51,27 +52,28 @@ impl<M: Hash + Eq + Clone> States<M> {
     }
 }
 
-/// Configurations: lists of words, exactly.
+/// The set of visited configurations. Each configuration is stored in full as a list of words, so there are no false
+/// matches.
 pub(crate) struct VisitedSet {
     words: Vec<u32>,
     table: HashTable<u32>,
-    /// Bytes of what else the search needs.
+    /// The number of bytes that the rest of the search uses.
     overhead_bytes: usize,
 }
 
-/// What came of remembering a configuration.
+/// The result of inserting a configuration.
 pub(crate) enum InsertResult {
     New,
     AlreadyVisited,
 }
 
 impl VisitedSet {
-    /// None yet, of a search that needs so many bytes besides.
+    /// Creates an empty set for a search that also uses `bytes` bytes elsewhere.
     pub(crate) fn with_overhead(bytes: usize) -> VisitedSet {
         VisitedSet { words: Vec::new(), table: HashTable::new(), overhead_bytes: bytes }
     }
 
-    /// Remembers a configuration, if the limits allow.
+    /// Records a configuration as visited. Fails if that would exceed the state limit or the memory limit.
     pub(crate) fn insert<M: Hash + Eq + Clone>(
         &mut self,
         key: &[u32],
@@ -108,12 +110,13 @@ impl VisitedSet {
     }
 }
 
-/// Bytes of a vector about to hold one element more: while it grows, its old and its new memory are both there.
+/// Returns the peak size in bytes of a vector that is about to gain an element. During a reallocation, the old and new
+/// buffers both exist.
 fn peak_vec_bytes(len: usize, capacity: usize, element_bytes: usize) -> usize {
     if len < capacity { capacity * element_bytes } else { (3 * capacity).max(2 * len) * element_bytes }
 }
 
-/// Bytes of a table, likewise.
+/// Returns the peak size in bytes of a hash table that is about to gain an entry.
 fn peak_table_bytes(table: &HashTable<u32>) -> usize {
     let current_bytes = table.allocation_size();
     if table.len() < table.capacity() { current_bytes } else { 3 * current_bytes }

@@ -1,4 +1,5 @@
-//! A history split into its independent objects (locality: Herlihy & Wing 1990, section 3.1), sixteen bytes an operation.
+//! Splits a history into independent objects (locality: Herlihy & Wing 1990, section 3.1). Each operation takes 16
+//! bytes.
 
 use super::index::to_u32;
 use super::number::ValueIds;
@@ -9,21 +10,21 @@ use crate::limits::Budget;
 use crate::models::Specification;
 use crate::{Operation, Value, Verdict};
 
-/// The operations of a history that did not fail, object by object.
+/// The operations of a history that did not fail, grouped by object.
 pub(crate) struct Split<'h, E> {
     events: &'h E,
     pairs: Vec<Pair>,
     value_ids: ValueIds,
     keys: Vec<Value>,
-    /// Where each key's pairs begin; one more than there are keys.
+    /// The offset in `pairs` at which each key's operations start, followed by the total length.
     starts: Vec<u32>,
 }
 
-/// The operations on one object, in the order of their invocations.
+/// The operations on one object, in invocation order.
 pub(crate) struct ObjectHistory<'s, E> {
     events: &'s E,
     pub(crate) pairs: &'s [Pair],
-    /// The values' numbers.
+    /// The global IDs of the values.
     pub(crate) value_ids: &'s ValueIds,
     pub(crate) key: &'s Value,
 }
@@ -35,19 +36,21 @@ impl<E: Events> ObjectHistory<'_, E> {
         position.ok().map(|position| self.pairs[position])
     }
 
-    /// One of its operations in full.
+    /// Returns the full operation for `pair`, using `scratch` as scratch space.
     pub(crate) fn operation<'p>(&'p self, pair: Pair, scratch: &'p mut OperationScratch) -> Operation<'p> {
         pair.span().operation(self.events, scratch)
     }
 }
 
-/// Bytes that it takes to pair and split so many events: their pairs twice while they are sorted, and their objects.
+/// Returns the bytes needed to pair and split `event_count` events: two copies of the pairs during sorting, plus an
+/// object ID per pair.
 fn memory_bytes(event_count: usize) -> usize {
     event_count / 2 * (2 * size_of::<Pair>() + size_of::<u32>())
 }
 
 impl<'h, E: Events> Split<'h, E> {
-    /// Pairs and splits; the `Err` is the verdict if that fails.
+    /// Pairs the events and groups them by object. Returns the verdict as an error if the history is malformed or a
+    /// limit is exceeded.
     pub(crate) fn new<S: Specification>(
         events: &'h E,
         specification: &S,
@@ -65,26 +68,26 @@ impl<'h, E: Events> Split<'h, E> {
         }
         let mut starts = start_offsets(&pair_objects, keys.len());
         let pairs = sort_by_object(&pairs, &pair_objects, &starts);
-        // an object of which everything failed has no operations
+        // Drop the objects whose operations all failed.
         let mut ranges = starts.windows(2);
         keys.retain(|_| ranges.next().is_some_and(|range| range[0] < range[1]));
         starts.dedup();
         Ok(Split { events, pairs, value_ids: numbers, keys, starts })
     }
 
-    /// How many objects there are.
+    /// Returns the number of objects.
     pub(crate) fn len(&self) -> usize {
         self.keys.len()
     }
 
-    /// One object's operations; objects are in the order in which they first appear.
+    /// Returns the operations on the object with index `index`. Objects are numbered in order of first appearance.
     pub(crate) fn part(&self, index: usize) -> ObjectHistory<'_, E> {
         let pairs = &self.pairs[self.starts[index] as usize..self.starts[index + 1] as usize];
         ObjectHistory { events: self.events, pairs, value_ids: &self.value_ids, key: &self.keys[index] }
     }
 }
 
-/// Where each object's pairs will begin, and the end.
+/// Returns the offset at which each object's pairs start after sorting, followed by the total length.
 fn start_offsets(pair_objects: &[u32], object_count: usize) -> Vec<u32> {
     let mut starts = vec![0_u32; object_count + 1];
     for &object_id in pair_objects {
@@ -96,7 +99,7 @@ fn start_offsets(pair_objects: &[u32], object_count: usize) -> Vec<u32> {
     starts
 }
 
-/// The pairs object by object, by counting.
+/// Groups the pairs by object with a counting sort.
 fn sort_by_object(pairs: &[Pair], pair_objects: &[u32], starts: &[u32]) -> Vec<Pair> {
     let mut next_slot = starts.to_vec();
     let mut sorted = pairs.to_vec();

@@ -1,15 +1,21 @@
-//! The near-linear engine for queues in which every value is enqueued once (Henzinger, Sezgin & Vafeiadis, "Aspect-oriented
-//! linearizability proofs", CONCUR 2013, theorem 1; Bouajjani, Emmi, Enea & Hamza, ICALP 2015).
+//! The near-linear engine for queues in which every value is enqueued once (Henzinger, Sezgin & Vafeiadis,
+//! "Aspect-oriented linearizability proofs", CONCUR 2013, theorem 1; Bouajjani, Emmi, Enea & Hamza, ICALP 2015).
 //!
-//! Such a queue breaks its promise in one of four ways: a value comes out that did not go in before; it comes out twice;
-//! it overtakes another (went in after it, came out before it); or the queue was found empty while at every moment of that
-//! dequeue some value was surely in it: enqueued for certain, and not yet being dequeued. A queue that keeps no order can't
-//! do the third. Two sorts and a union of intervals decide.
+//! Such a queue can violate linearizability in four ways:
 //!
-//! An enqueue that never returned counts only if its value came out, and then returns after everything. A dequeue that never
-//! returned may have taken any value that no other took. What contradicts without these values contradicts anyway. Else
-//! each value that has to be gone is given to such a dequeue, the most urgent one to the earliest: if that is a legal
-//! history, this one is. What is left after that goes to the general engine.
+//! 1. A value is dequeued without having been enqueued first.
+//! 2. A value is dequeued twice.
+//! 3. A value overtakes another: it is enqueued later but dequeued earlier. This does not apply to unordered queues.
+//! 4. A dequeue finds the queue empty, although some value is definitely present at every moment of that dequeue. A
+//!    value is definitely present from the return of its enqueue to the invocation of its dequeue.
+//!
+//! The check needs two sorts and a union of intervals.
+//!
+//! A pending enqueue counts only if its value was dequeued, and is then treated as returning after all other calls. A
+//! pending dequeue may have removed any value that no other dequeue returned. A violation that does not involve those
+//! values is a violation regardless. If there is none, each value that must have been removed is assigned to a pending
+//! dequeue, with the earliest deadline going to the earliest dequeue. If the resulting history is legal, so is the
+//! original. Otherwise the general engine decides.
 
 use super::lifecycles::{Effect, Lifecycle, Lifecycles};
 use super::{Call, Decision};
@@ -17,18 +23,19 @@ use crate::models::queue::{QueueOp, QueueRet};
 
 type QueueCall = Call<QueueOp, QueueRet>;
 
-/// Positions of the calls of a value that surely went in, and when it came out if it did.
+/// The interval during which a value is definitely in the queue, and the positions of the value's calls.
 #[derive(Clone, Copy)]
 struct Presence {
     enqueue: usize,
-    /// From then on it is surely in.
+    /// The return time of the enqueue, which starts the interval.
     since: u64,
     dequeue: Option<usize>,
-    /// Until then.
+    /// The invocation time of the dequeue, or `u64::MAX` if the value was never dequeued.
     until: u64,
 }
 
-/// Decides, if every value is enqueued once and what unanswered dequeues took can be effect.
+/// Decides whether `calls` are linearizable. Returns `None` if a value is enqueued twice, or if the effect of pending
+/// dequeues cannot be determined without a search.
 pub(crate) fn decide(calls: &[QueueCall], ordered: bool) -> Option<Decision> {
     let lifecycles = Lifecycles::from_calls(calls, effect)?;
     if let Some(violation) = lifecycles.find_invalid_removal(calls, "never-enqueued", "dequeued-before-enqueued") {
@@ -46,15 +53,15 @@ pub(crate) fn decide(calls: &[QueueCall], ordered: bool) -> Option<Decision> {
     if violation.is_some() || unanswered.is_empty() {
         return violation.or(Some(Decision::Linearizable));
     }
-    // without an order only a queue that is found empty needs anything gone
+    // In an unordered queue, only an empty dequeue forces values to have been removed.
     let ordered_values = if ordered { &values[..] } else { &[] };
     let removal_deadlines = compute_deadlines(calls, ordered_values, &empties);
     let resolved_calls = resolve_pending_dequeues(calls, &values, &removal_deadlines, unanswered);
     decide(&resolved_calls, ordered).filter(|decision| *decision == Decision::Linearizable)
 }
 
-/// Until when what was in before a time has to be gone: pairs of such a time and the end of what shows it, where the least
-/// end of all later ones counts.
+/// Returns sorted `(time, deadline)` pairs. A value that was enqueued before `time` must be removed by `deadline`. Each
+/// deadline is the minimum over its own pair and all later pairs.
 fn compute_deadlines(calls: &[QueueCall], ordered_values: &[Lifecycle], empty_dequeues: &[usize]) -> Vec<(u64, u64)> {
     let dequeued = ordered_values
         .iter()
@@ -68,8 +75,8 @@ fn compute_deadlines(calls: &[QueueCall], ordered_values: &[Lifecycle], empty_de
     removal_deadlines
 }
 
-/// The same calls, where each value that has to be gone went to a dequeue that was not answered, and the other ones never
-/// took effect.
+/// Returns a copy of `calls` in which each value that must have been removed is assigned to a pending dequeue. The
+/// remaining pending dequeues are dropped.
 fn resolve_pending_dequeues(
     calls: &[QueueCall],
     values: &[Lifecycle],
@@ -111,7 +118,7 @@ impl Presence {
     }
 }
 
-/// Two values of which the later one in is surely the earlier one out.
+/// Finds two values where the value that was definitely enqueued later was definitely dequeued earlier.
 fn find_overtaking(calls: &[QueueCall], values: &[Lifecycle], presences: &[Presence]) -> Option<Decision> {
     let mut later_values: Vec<(usize, usize)> =
         values.iter().filter_map(|lifecycle| lifecycle.insert.zip(lifecycle.remove)).collect();
@@ -132,9 +139,10 @@ fn find_overtaking(calls: &[QueueCall], values: &[Lifecycle], presences: &[Prese
     None
 }
 
-/// A dequeue that found nothing, though values were surely in the queue all the while.
+/// Finds a dequeue that returned empty although some value was definitely in the queue throughout the call.
 fn find_false_empty(calls: &[QueueCall], presences: &[Presence], empty_dequeues: &[usize]) -> Option<Decision> {
-    // the times at which something is surely in, as intervals without a gap: (since, until)
+    // Merge the presence intervals into disjoint `(since, until)` intervals during which the queue is definitely not
+    // empty.
     let mut nonempty_intervals: Vec<(u64, u64)> = Vec::new();
     for presence in presences.iter().filter(|presence| presence.since < presence.until) {
         match nonempty_intervals.last_mut() {
@@ -152,7 +160,7 @@ fn find_false_empty(calls: &[QueueCall], presences: &[Presence], empty_dequeues:
     None
 }
 
-/// The calls of few values that together are surely in the queue all the while.
+/// Returns the calls of a small set of values whose presence intervals together cover the call `empty`.
 fn covering_calls(empty: &QueueCall, presences: &[Presence]) -> impl Iterator<Item = usize> {
     let (mut call_positions, mut covered_until) = (Vec::new(), empty.call);
     let mut candidates = presences.iter().filter(|presence| presence.since < presence.until).peekable();
@@ -176,7 +184,7 @@ mod tests {
     use crate::linearizable::{Limits, Linearizable};
     use crate::models::queue::QueueSpec;
 
-    /// The verdict without any search.
+    /// Returns the verdict for a fixed prefix followed by `suffix`, with the general search disabled.
     fn check_without_search(ordered: bool, suffix: &str) -> String {
         let lines = "0 invoke enqueue 1\n0 ok enqueue 1\n0 invoke enqueue 2\n0 ok enqueue 2\n9 invoke dequeue\n9 info dequeue\n";
         let limits = Limits { states: 0, ..Limits::default() };

@@ -1,20 +1,22 @@
-//! The near-linear engine for stacks in which every value is pushed once, after Lee & Mathur, "Efficient
-//! Decrease-and-Conquer Linearizability Monitoring" (2024, arXiv 2410.04581): values that can be left out without making
-//! an illegal history legal are left out one by one, and where none can be, there is no order.
+//! The near-linear engine for stacks in which every value is pushed once. It follows Lee & Mathur, "Efficient
+//! Decrease-and-Conquer Linearizability Monitoring" (2024, arXiv 2410.04581). The engine repeatedly eliminates a value
+//! whose removal cannot make an illegal history legal. If no remaining value can be eliminated, there is no legal
+//! order.
 //!
-//! A value whose push and pop overlap may come and go at one moment, and is left out at once. Any other is surely in from
-//! the return of its push to the call of its pop. Where at some moment none is surely in, the stack can be empty then: each
-//! value is wholly before that moment or wholly after it, and both sides are histories of their own. A pop that found
-//! nothing needs such a moment, and any will do.
+//! A value whose push and pop overlap can be pushed and popped at the same instant, so it is eliminated immediately.
+//! Any other value is definitely present from the return of its push to the invocation of its pop. The stack can be
+//! empty at any moment when no value is definitely present. Such a moment splits the history into two independent
+//! histories, because each value lies entirely on one side. A pop that returns empty must contain at least one such
+//! moment.
 //!
-//! Between two such moments the stack is never empty, so some value lies under all others: it is pushed before the first
-//! push of another has to be over, and popped after the last pop of another has begun. Every value that can be is as good
-//! as any: given an order, move all other points that are outside of its longest time to that time's ends, and it can be
-//! put around them. So one is left out, and where it alone was in, its time falls apart. If none can be, values that are
-//! in without a gap from the first to the last of these moments already contradict each other.
+//! Between two such moments the stack is never empty, so some value must be at the bottom. That value must be pushed
+//! before any other push returns, and popped after the last other pop is invoked. Any value that qualifies can be
+//! chosen: in a legal order, the linearization points outside the value's widest interval can be moved to the ends of
+//! that interval, and the value then encloses them. Eliminating the value splits the range wherever it was the only
+//! value present. If no value qualifies, the values that cover the range contradict each other.
 //!
-//! A value that nobody popped counts as popped after everything. A push that never returned counts only if its value was
-//! popped, and a pop that never returned only leaves open what otherwise would be a contradiction.
+//! A value that is never popped is treated as popped after all other calls. A pending push counts only if its value was
+//! popped. If there is a pending pop, an apparent violation is left undecided.
 
 use std::ops::Range;
 
@@ -25,7 +27,8 @@ use crate::models::stack::{StackOp, StackRet};
 
 type StackCall = Call<StackOp, StackRet>;
 
-/// Decides, if every value is pushed once and no unanswered pop matters.
+/// Decides whether `calls` are linearizable. Returns `None` if a value is pushed twice, or if a pending pop could
+/// affect the result.
 pub(crate) fn decide(calls: &[StackCall]) -> Option<Decision> {
     let lifecycles = Lifecycles::from_calls(calls, effect)?;
     if let Some(violation) = lifecycles.find_invalid_removal(calls, "never-pushed", "popped-before-pushed") {
@@ -48,19 +51,22 @@ fn effect(call: &StackCall) -> Effect<'_> {
     }
 }
 
-/// A value that is surely in for some time. All but the calls are ranks among the [`Timeline::endpoints`].
+/// A value that is definitely on the stack for some interval. `push` and `pop` are call positions. The ranges are
+/// indices (ranks) into [`Timeline::endpoints`].
 struct Presence {
     push: usize,
     pop: Option<usize>,
-    /// The return of its push and the call of its pop: in between it is surely in.
+    /// The interval from the return of the push to the invocation of the pop, during which the value is definitely
+    /// present.
     interval: Range<usize>,
-    /// It can be pushed as early as the end of this rank, and popped as late as the end before this one.
+    /// The widest interval during which the value can be present. The push can take effect as early as endpoint
+    /// `start`, and the pop as late as endpoint `end - 1`.
     widest_interval: Range<usize>,
     eliminated: bool,
 }
 
-/// An end of the time for which a value is surely in. Of equal moments those that end come before those that begin: then
-/// no value is surely in when the one is popped and the other pushed.
+/// An endpoint of a presence interval. At equal times, interval ends sort before interval starts, so the stack can be
+/// empty between the pop and the push.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Endpoint {
     time: u64,
@@ -68,15 +74,16 @@ struct Endpoint {
     value: usize,
 }
 
-/// The values that are surely in for some time. The gap of a rank is what is between the end of that rank and the next.
+/// The presence intervals of all values. Gap `r` is the span between endpoint `r` and endpoint `r + 1`.
 struct Timeline {
     endpoints: Vec<Endpoint>,
     values: Vec<Presence>,
-    /// For each gap how many values are surely in, below zero.
+    /// For each gap, the negated number of values that are definitely present.
     occupancy: Heights,
-    /// Where a value's time begins, the rank of its longest time's begin, below zero; until that has come.
+    /// At each value's start rank, the negated start of its widest interval. The entry is cleared once the value can be
+    /// pushed first.
     earliest_push: Heights,
-    /// And then the end of its longest time.
+    /// At the start rank of each value that can be pushed first, the end of its widest interval.
     latest_pop: Heights,
 }
 
@@ -110,9 +117,9 @@ impl Timeline {
         Timeline { endpoints, values, occupancy, earliest_push, latest_pop }
     }
 
-    /// A pop that found nothing, though values were surely in the stack all the while.
+    /// Finds a pop that returned empty although some value was definitely on the stack throughout the call.
     fn find_false_empty(&self, calls: &[StackCall], empty_pops: &[usize]) -> Option<Decision> {
-        // an end of a time at that very moment has passed, and a beginning has not
+        // At exactly `moment`, an interval end counts as passed and an interval start does not.
         let endpoints_before =
             |moment| self.endpoints.partition_point(|endpoint| (endpoint.time, endpoint.is_start) < (moment, true));
         empty_pops.iter().find_map(|&empty| {
@@ -122,7 +129,8 @@ impl Timeline {
         })
     }
 
-    /// Leaves out values that can lie under all others, until none is left; or gives some of which none can.
+    /// Repeatedly eliminates a value that can be at the bottom of the stack. Returns a violation if a range has no such
+    /// value.
     fn find_order_violation(&mut self) -> Option<Decision> {
         let all_gaps = 0..self.endpoints.len();
         let mut worklist = vec![all_gaps];
@@ -142,9 +150,11 @@ impl Timeline {
         None
     }
 
-    /// A value that can lie under all others that are in during these gaps, which no moment without any divides.
+    /// Finds a value that can be below all other values that are present during `gaps`. Every gap in the range must be
+    /// occupied.
     fn find_bottom_value(&mut self, gaps: &Range<usize>) -> Option<usize> {
-        // later, smaller ranges begin later: what can be pushed first now, can be then
+        // Subranges never start earlier, so a value that can be pushed first now can also be pushed first in a later
+        // call.
         while let Some(rank) = self.earliest_push.find(gaps, -to_i32(gaps.start)) {
             let presence = &self.values[self.endpoints[rank].value];
             self.earliest_push.raise(presence.tree_slot(), LOW);
@@ -161,7 +171,7 @@ impl Timeline {
         self.latest_pop.raise(presence.tree_slot(), LOW);
     }
 
-    /// The calls of few values that together are surely in during all these gaps.
+    /// Returns the calls of a small set of values whose presence intervals together cover `gaps`.
     fn covering_calls(&self, gaps: &Range<usize>) -> Vec<usize> {
         let (mut call_positions, mut covered_until) = (Vec::new(), gaps.start);
         let values =
@@ -183,7 +193,8 @@ impl Timeline {
 }
 
 impl Presence {
-    /// Unless it may come and go at one moment, or never came. Ranks are not known yet.
+    /// Returns `None` if the value was never pushed, or if it can be pushed and popped at the same instant. The caller
+    /// fills in the ranks.
     fn new(calls: &[StackCall], lifecycle: Lifecycle) -> Option<Presence> {
         let push = lifecycle.insert?;
         let until = lifecycle.remove.map_or(PENDING, |pop| calls[pop].call);
@@ -192,7 +203,7 @@ impl Presence {
         (calls[push].ret < until).then_some(presence)
     }
 
-    /// Its place where a height belongs to the value.
+    /// Returns the one-element range at which the segment trees store this value's entry.
     fn tree_slot(&self) -> Range<usize> {
         self.interval.start..self.interval.start + 1
     }

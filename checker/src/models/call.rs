@@ -1,27 +1,29 @@
-//! Calls: operations as intervals between two points of a history.
+//! Represents an operation as a call, which is an interval between two points of a history.
 
-/// The return of a call that never returned.
+/// The return time of a call that never returned.
 pub const PENDING: u64 = u64::MAX;
 
-/// An operation in a model's words, with the interval in which it took effect if it did.
+/// A decoded operation, with the interval during which it may have taken effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call<Op, Ret> {
-    /// Index of the invocation: its name in evidence.
+    /// The index of the invocation, which identifies the call in evidence.
     pub index: u64,
-    /// The process that invoked it.
+    /// The process that invoked the call.
     pub process: u64,
-    /// When it was invoked. A call precedes another if its return is less than the other's invocation.
+    /// The invocation time. A call precedes another call if its return time is less than the other call's invocation
+    /// time.
     pub call: u64,
-    /// When it returned, or [`PENDING`]: then it may have taken effect at any time from its invocation on, or never.
+    /// The return time, or [`PENDING`]. A pending call may have taken effect at any time after its invocation, or
+    /// never.
     pub ret: u64,
-    /// What was asked.
+    /// The requested operation.
     pub op: Op,
-    /// What was answered, of a call that returned.
+    /// The response, if the call returned.
     pub ret_value: Option<Ret>,
 }
 
 impl<Op, Ret> Call<Op, Ret> {
-    /// Whether it never returned.
+    /// Returns whether the call never returned.
     pub fn is_pending(&self) -> bool {
         self.ret == PENDING
     }

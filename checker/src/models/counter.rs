@@ -1,24 +1,24 @@
-//! A counter that is read exactly: `add` (`inc`, `dec`) an amount, `read` the sum.
+//! A counter with exact reads. `add`, `inc` and `dec` change the value, and `read` returns it.
 
 use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
 use crate::{Operation, Outcome, Value};
 
-/// The sum. Wide enough that no history in memory overflows it.
+/// The counter's value. An `i128` cannot overflow for any history that fits in memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Counter(pub i128);
 
-/// What a counter is asked.
+/// An operation on a counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum CounterOp {
-    /// Its sum.
+    /// Reads the value.
     Read,
-    /// Add an amount, which may be negative.
+    /// Adds an amount, which may be negative.
     Add(i64),
 }
 
 impl Model for Counter {
     type Op = CounterOp;
-    /// The sum that was read; of an addition nothing.
+    /// The value returned by a read, or `None` for an add.
     type Ret = Option<i64>;
 
     fn step(&self, op: &CounterOp, ret: Option<&Option<i64>>) -> Option<Counter> {
@@ -38,10 +38,10 @@ impl Model for Counter {
     }
 }
 
-/// How operations are read as a counter's.
+/// Decodes history operations as counter operations.
 #[derive(Clone, Copy, Debug)]
 pub struct CounterSpec {
-    /// The sum before everything.
+    /// The counter's initial value.
     pub initial: i64,
 }
 
@@ -73,7 +73,7 @@ impl Specification for CounterSpec {
                 };
                 let amount = amount.ok_or_else(|| Undecodable::wrong_shape(operation, argument, "an integer"))?;
                 match response.and_then(Value::as_refused) {
-                    // what is refused adds nothing
+                    // A refused add has no effect.
                     Some(_) => Ok(None),
                     None => Ok(Some((CounterOp::Add(amount), response.map(|_| None)))),
                 }
@@ -99,7 +99,7 @@ impl Specification for CounterSpec {
         Some(KnownObject::Counter { initial: self.initial, calls })
     }
 
-    /// Additions of nothing; any other is in every later sum.
+    /// Only adds of zero can be removed. Any other add affects every later read.
     fn bundles(&self, calls: &Calls<Counter>) -> Vec<Vec<usize>> {
         (0..calls.len()).filter(|&i| calls[i].op == CounterOp::Add(0)).map(|i| vec![i]).collect()
     }

@@ -1,29 +1,31 @@
-//! A lock whose holder is given a fencing token with each acquisition, larger than all before it: Jepsen's `fenced-mutex`
-//! (its tests of Hazelcast).
+//! A lock that issues an increasing fencing token with each acquisition. This is the `fenced-mutex` model from Jepsen's
+//! Hazelcast tests.
 //!
-//! The checker `fencing` compares tokens by when they were given. Here they are held to the order of the holders, which says
-//! more: who waited while another had the lock must get a larger token than that one, though both asked at once.
+//! The `fencing` checker orders tokens by the time they were issued. This model orders them by lock ownership, which is
+//! stricter. A process that waited for the lock must get a larger token than the previous holder, even if the two
+//! requests were concurrent.
 
 use super::mutex::{Mutex, MutexOp, MutexSpec};
 use super::{DecodedOp, Model, Specification, Undecodable};
 use crate::finding::{Finding, locks};
 use crate::{Evidence, Operation, Outcome};
 
-/// Who holds the lock, and the newest token that somebody was given.
+/// The state of a fenced lock: its holder and the most recently issued token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct FencedMutex {
     lock: Mutex,
     last_token: i64,
 }
 
-/// What a lock with tokens answers.
+/// A response from a fenced lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum FencedRet {
-    /// Taken, with this token.
+    /// The lock was acquired with this token.
     Granted(i64),
-    /// Given back.
+    /// The lock was released.
     Released,
-    /// Refused: an acquisition because it is held, a release because the process does not hold it.
+    /// The request was refused. An acquire is refused if the lock is held, and a release if the process is not the
+    /// holder.
     Refused,
 }
 
@@ -57,11 +59,11 @@ impl Model for FencedMutex {
     }
 }
 
-/// How operations are read as those of a lock with owners and tokens.
+/// Decodes history operations as operations on a lock with owners and fencing tokens.
 #[derive(Clone, Copy, Debug)]
 pub struct FencedMutexSpec;
 
-/// The same lock without its tokens.
+/// The specification of the same lock without tokens.
 const UNFENCED: MutexSpec = MutexSpec { owners: true };
 
 impl Specification for FencedMutexSpec {

@@ -1,28 +1,29 @@
-//! A key-value store, key by key: `get`, `put`, `append` of strings, each key beginning as the empty string.
+//! A key-value store with `get`, `put` and `append` on strings. Each key is checked separately and is initially the
+//! empty string by default.
 
 use std::sync::Arc;
 
 use super::{Calls, DecodedOp, Model, Specification, Undecodable};
 use crate::{Operation, Outcome, Value};
 
-/// The string under the key.
+/// The string stored under one key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Entry(pub Arc<str>);
 
-/// What a key is asked.
+/// An operation on one key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum KvOp {
-    /// Its string.
+    /// Reads the string.
     Get,
-    /// Another string.
+    /// Replaces the string.
     Put(Arc<str>),
-    /// More at the end.
+    /// Appends to the string.
     Append(Arc<str>),
 }
 
 impl Model for Entry {
     type Op = KvOp;
-    /// The string that a get showed; of the others nothing.
+    /// The string returned by a get, or `None` for other operations.
     type Ret = Option<Arc<str>>;
 
     fn step(&self, op: &KvOp, ret: Option<&Self::Ret>) -> Option<Entry> {
@@ -47,10 +48,10 @@ impl Model for Entry {
     }
 }
 
-/// How operations are read as a key-value store's.
+/// Decodes history operations as key-value operations.
 #[derive(Clone, Debug, Default)]
 pub struct KvSpec {
-    /// The string under every key before everything.
+    /// The initial value of every key.
     pub initial: Arc<str>,
 }
 
@@ -95,7 +96,7 @@ impl Specification for KvSpec {
         }
     }
 
-    /// Where strings are only appended: a pending append that is in no string that was got.
+    /// Skips each pending get, and each pending put or append whose text does not appear in any result.
     fn needless(&self, calls: &Calls<Entry>) -> Vec<bool> {
         let was_read = |text: &Arc<str>| {
             calls.iter().any(|call| matches!(&call.ret_value, Some(Some(result)) if result.contains(&**text)))

@@ -1,6 +1,7 @@
-//! Sequential specifications: what an object may answer when nobody else is there (Herlihy & Wing 1990, section 2).
+//! Sequential specifications, which define how an object behaves without concurrency (Herlihy & Wing 1990, section 2).
 //!
-//! A [`Model`] is a state that takes steps; a [`Specification`] reads canonical operations as a model's. One file a model.
+//! A [`Model`] is a state machine. A [`Specification`] decodes the operations of a history into the model's operations.
+//! Each model has its own file.
 
 mod call;
 pub mod counter;
@@ -30,43 +31,48 @@ pub use crate::compat::in_models::*;
 use crate::finding::Finding;
 use crate::{Evidence, Operation, Value};
 
-/// A sequential object: the state that it is in.
+/// The state of a sequential object.
 pub trait Model: Clone + Eq + Hash + Debug + Send + Sync {
-    /// What it is asked.
+    /// An operation on the object.
     type Op: Clone + Eq + Hash + Debug + Send + Sync;
-    /// What it answers.
+    /// The response to an operation.
     type Ret: Clone + Eq + Hash + Debug + Send + Sync;
 
-    /// The state after `op` was answered with `ret`, or `None` if it can't be answered so here. Without a `ret` the answer
-    /// is unknown, and `None` says that the operation would have no effect here.
+    /// Returns the state after `op` returns `ret`, or `None` if that response is illegal in this state.
+    ///
+    /// If `ret` is `None`, the response is unknown. A `None` result then means that the operation would have no effect
+    /// in this state.
     #[must_use]
     fn step(&self, op: &Self::Op, ret: Option<&Self::Ret>) -> Option<Self>;
 
-    /// Whether the operation, so answered, changes no state whatever. Such operations are taken as soon as they fit.
+    /// Returns whether the operation with this response leaves every state unchanged. The search linearizes such
+    /// operations as soon as they are legal.
     fn is_read(op: &Self::Op, ret: Option<&Self::Ret>) -> bool;
 
-    /// What would have been a legal answer to `op` in this state, as a person reads it.
+    /// Returns a human-readable description of the legal response to `op` in this state.
     fn legal(&self, op: &Self::Op) -> String;
 
-    /// Bytes that this state occupies, those behind pointers among them.
+    /// Returns the size of this state in bytes, including heap data.
     fn size_bytes(&self) -> usize {
         size_of::<Self>()
     }
 }
 
-/// An operation in a model's words: what was asked, and the answer if there was one.
+/// A decoded operation and its response, if there was one.
 pub type DecodedOp<M> = (<M as Model>::Op, Option<<M as Model>::Ret>);
 
-/// A model's calls.
+/// A slice of calls on a model.
 pub type Calls<M> = [Call<<M as Model>::Op, <M as Model>::Ret>];
 
-/// How canonical operations become a model's. One of your own needs five methods and a [`Model`]:
+/// Decodes the operations of a history into a model's operations.
+///
+/// A custom specification needs a [`Model`] and four required methods:
 ///
 /// ```
-/// use netsplit_checker::models::{Asked, Model, Specification, Undecodable};
+/// use netsplit_checker::models::{DecodedOp, Model, Specification, Undecodable};
 /// use netsplit_checker::{Checker, Linearizable, Operation, Outcome, Value, formats};
 ///
-/// /// A switch: `flip` answers what it was before.
+/// /// A switch whose `flip` operation returns the previous state.
 /// #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 /// struct Switch(bool);
 ///
@@ -91,7 +97,7 @@ pub type Calls<M> = [Call<<M as Model>::Op, <M as Model>::Ret>];
 ///     fn initial(&self) -> Switch {
 ///         Switch(false)
 ///     }
-///     fn decode(&self, operation: &Operation<'_>) -> Result<Option<Asked<Switch>>, Undecodable> {
+///     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Switch>>, Undecodable> {
 ///         Ok(Some(((), matches!(operation.outcome(), Outcome::Ok(Value::Bool(true))).then_some(true))))
 ///     }
 ///     fn tests(&self, _: &(), before: Option<&bool>) -> bool {
@@ -103,30 +109,30 @@ pub type Calls<M> = [Call<<M as Model>::Op, <M as Model>::Ret>];
 /// }
 ///
 /// let flipped = br#"[{:process 0, :type :invoke, :f :flip, :value nil} {:process 0, :type :ok, :f :flip, :value true}]"#;
-/// let history = formats::read(&flipped[..], None).expect("Jepsen's maps").history;
+/// let history = formats::read(&flipped[..], None).expect("the input is a valid Jepsen history").history;
 /// assert!(Linearizable::new(Flips).check(&history).is_invalid());
 /// ```
 pub trait Specification: Send + Sync {
-    /// The sequential object.
+    /// The model of the sequential object.
     type Model: Model;
 
-    /// The state before everything.
+    /// Returns the initial state.
     fn initial(&self) -> Self::Model;
 
-    /// The operation in the model's words; `None` if it can be left out because it neither changed nor showed anything.
-    /// Failed operations are never passed.
+    /// Decodes an operation. Returns `Ok(None)` if the operation can be ignored because it neither changed nor observed
+    /// the state. This method is never called for failed operations.
     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Self::Model>>, Undecodable>;
 
-    /// The object that an operation is about: histories are checked object by object (locality, section 3.1). It is read
-    /// from the invocation: the completion is not known yet.
+    /// Returns the key of the object that the operation acts on. Each object is checked separately (locality, section
+    /// 3.1). The key must come from the invocation, because the completion is not yet known.
     fn key<'h>(&self, operation: &Operation<'h>) -> &'h Value {
         &operation.invocation.key
     }
 
-    /// Whether this answer could have refuted the model.
+    /// Returns whether this response could have revealed a violation. A history with no such response is vacuous.
     fn tests(&self, op: &<Self::Model as Model>::Op, ret: Option<&<Self::Model as Model>::Ret>) -> bool;
 
-    /// The operation as a person reads it, without its number.
+    /// Returns a human-readable description of the operation, without its index.
     fn say(&self, op: &<Self::Model as Model>::Op, ret: Option<&<Self::Model as Model>::Ret>) -> String;
 
     /// Identifies the kind of anomaly in a counterexample. `operations` includes all operations that `evidence` lists.
@@ -136,8 +142,8 @@ pub trait Specification: Send + Sync {
         None
     }
 
-    /// The operation as a step of a register, where the model is one: the near-linear engine's input. `None` sends the
-    /// whole history to the general engine.
+    /// Converts the operation to a register step for the near-linear engine, if the model is a register. Returning
+    /// `None` sends the object's whole history to the general engine.
     fn register_step<'a>(
         &self,
         _op: &'a <Self::Model as Model>::Op,
@@ -146,64 +152,68 @@ pub trait Specification: Send + Sync {
         None
     }
 
-    /// The same straight from the operation, for the commonest ones, because decoding a million takes longer than deciding
-    /// them. It has to be what [`Specification::decode`] and [`Specification::register_step`] give, of an operation that
-    /// [`Specification::tests`] calls a test exactly if it was answered and shows a value; `None` leaves it to them.
+    /// Converts a common operation directly to a register step. This is a fast path, because decoding a large history
+    /// takes longer than checking it. Returning `None` falls back to decoding.
+    ///
+    /// The result must equal that of [`Specification::decode`] followed by [`Specification::register_step`]. In
+    /// addition, [`Specification::tests`] must be true for the operation exactly when it completed and observed a
+    /// value.
     fn register_step_of<'h>(&self, _operation: &Operation<'h>) -> Option<RegisterStep<'h>> {
         None
     }
 
-    /// The value that the register of [`Specification::register_step`] begins with.
+    /// Returns the initial value of the register that [`Specification::register_step`] describes.
     fn register_initial(&self) -> Value {
         Value::Nil
     }
 
-    /// The object that this is, if it is one for which there is a near-linear engine. It is asked instead of
+    /// Identifies the object if it has a built-in near-linear engine. That engine takes precedence over
     /// [`Specification::near_linear`].
     fn known_object<'c>(&self, _calls: &'c Calls<Self::Model>) -> Option<KnownObject<'c>> {
         None
     }
 
-    /// What a decision procedure of your own says of any other object; `None` leaves these calls to the general engine.
+    /// Runs a custom decision procedure for an object without a built-in engine. Returning `None` sends the calls to
+    /// the general engine.
     fn near_linear(&self, _calls: &Calls<Self::Model>) -> Option<Decision> {
         None
     }
 
-    /// Pending calls that no linearization needs, true for each.
+    /// Returns one flag per call, which is true for each pending call that the search can skip.
     fn needless(&self, calls: &Calls<Self::Model>) -> Vec<bool> {
         vec![false; calls.len()]
     }
 
-    /// Sets of calls, each of which can be left out of any linearizable history without making it illegal. Single reads
-    /// always can and need not be named.
+    /// Returns groups of calls that can be removed together from a linearizable history without making it illegal.
+    /// Individual reads can always be removed and need not be listed.
     fn bundles(&self, _calls: &Calls<Self::Model>) -> Vec<Vec<usize>> {
         Vec::new()
     }
 }
 
-/// Why an operation means nothing to a model.
+/// The reason that a model cannot decode an operation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Undecodable {
     /// The model has no such operation.
     #[error("#{index}: the model has no operation `{f}`; its operations are {known}")]
     UnknownF {
-        /// Index of the event.
+        /// The index of the event.
         index: u64,
         /// The operation's name, escaped.
         f: String,
-        /// Those that it has.
+        /// The operations that the model supports.
         known: &'static str,
     },
-    /// The value is not what the operation takes.
+    /// The operation's value has the wrong type or structure.
     #[error("#{index}: `{f}` has the value {value}; expected {expected}")]
     Shape {
-        /// Index of the event.
+        /// The index of the event.
         index: u64,
         /// The operation's name, escaped.
         f: String,
-        /// What it was given.
+        /// The actual value.
         value: String,
-        /// What it takes.
+        /// A description of the expected value.
         expected: &'static str,
     },
 }

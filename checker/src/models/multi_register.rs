@@ -1,4 +1,4 @@
-//! Several registers under names, read and written together: a `txn` is one atomic list of reads and writes.
+//! A set of named registers. A `txn` operation applies a list of reads and writes atomically.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,19 +12,19 @@ use crate::{Operation, Outcome, Value};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Registers(pub Arc<BTreeMap<Value, Value>>);
 
-/// One step of a transaction.
+/// One read or write within a transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum MicroOp {
-    /// Read a register; the value that was read, if it is known.
+    /// Reads a register. Holds the key and, if known, the value that was read.
     Read(Value, Option<Value>),
-    /// Write a register.
+    /// Writes a register. Holds the key and the new value.
     Write(Value, Value),
 }
 
 impl Model for Registers {
-    /// What was asked. The values read are in the answer.
+    /// The requested reads and writes, without read results.
     type Op = Arc<[MicroOp]>;
-    /// The same with the values read.
+    /// The same reads and writes, with the read results filled in.
     type Ret = Arc<[MicroOp]>;
 
     fn step(&self, op: &Self::Op, ret: Option<&Self::Ret>) -> Option<Registers> {
@@ -60,10 +60,11 @@ impl Model for Registers {
     }
 }
 
-/// How operations are read as those of several registers. A nil read says nothing, as in Knossos' histories.
+/// Decodes history operations as multi-register transactions. As in Knossos histories, a nil read means that the result
+/// is unknown.
 #[derive(Clone, Debug, Default)]
 pub struct MultiRegisterSpec {
-    /// The values before everything.
+    /// The initial value of each register.
     pub initial: BTreeMap<Value, Value>,
 }
 

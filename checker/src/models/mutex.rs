@@ -1,28 +1,31 @@
-//! A lock: `acquire` and `release`. Knossos' has no owner, so that anybody may release it; ours knows who holds it.
+//! A lock with `acquire` and `release` operations.
+//!
+//! The Knossos model has no owner, so any process may release the lock. This model can also track the owner.
 
 use super::{DecodedOp, Model, Specification, Undecodable};
 use crate::finding::{Finding, locks};
 use crate::{Evidence, Operation, Outcome};
 
-/// Who holds the lock. Of an ownerless one the holder is always process 0.
+/// The process that holds the lock, if any. A lock without owners always records process 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Mutex(pub Option<u64>);
 
-/// What a lock is asked, and by which process.
+/// An operation on a lock, with the process that performs it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum MutexOp {
-    /// Take it.
+    /// Acquires the lock.
     Acquire(u64),
-    /// Give it back.
+    /// Releases the lock.
     Release(u64),
 }
 
-/// What a lock answers.
+/// A response from a lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum MutexRet {
-    /// Done as asked.
+    /// The operation succeeded.
     Done,
-    /// Refused: an acquisition because it is held, a release because the process does not hold it.
+    /// The request was refused. An acquire is refused if the lock is held, and a release if the process is not the
+    /// holder.
     Refused,
 }
 
@@ -49,17 +52,17 @@ impl Model for Mutex {
         let (MutexOp::Acquire(process) | MutexOp::Release(process)) = op;
         match self.0 {
             None => "no process held the lock".to_owned(),
-            // without owners everybody is process 0
+            // For a lock without owners, every process is recorded as process 0.
             Some(holder) if holder == *process => "the lock was held".to_owned(),
             Some(holder) => format!("process {holder} held the lock"),
         }
     }
 }
 
-/// How operations are read as a lock's.
+/// Decodes history operations as lock operations.
 #[derive(Clone, Copy, Debug)]
 pub struct MutexSpec {
-    /// Whether only the holder may release.
+    /// Whether only the holder may release the lock.
     pub owners: bool,
 }
 
@@ -70,7 +73,7 @@ impl Specification for MutexSpec {
         Mutex(None)
     }
 
-    /// A lock with owners may stand in one history with what it guards.
+    /// With `owners` set, the history may also contain operations on the data that the lock guards. They are ignored.
     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Mutex>>, Undecodable> {
         let process = if self.owners { operation.process() } else { 0 };
         let op = match operation.f() {

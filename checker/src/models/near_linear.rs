@@ -1,4 +1,4 @@
-//! What a specification can say of itself, so that its histories are decided in nearly linear time.
+//! Types that let a specification use a near-linear engine instead of the general search.
 
 use super::Calls;
 use super::counter::Counter;
@@ -7,12 +7,12 @@ use super::set::GrowSet;
 use super::stack::Stack;
 use crate::Value;
 
-/// A step of a register: the value that it showed and the value that it left behind.
+/// The value that a register operation observed and the value that it wrote.
 #[derive(Clone, Copy, Debug)]
 pub struct RegisterStep<'a> {
-    /// The value that it held just before.
+    /// The register's value just before the operation, if the operation observed it.
     pub from: Option<&'a Value>,
-    /// The value that it holds just after, where that changes.
+    /// The register's value just after the operation, if the operation wrote it.
     pub to: Option<&'a Value>,
 }
 
@@ -21,40 +21,40 @@ pub struct RegisterStep<'a> {
 pub enum KnownObject<'c> {
     /// A counter.
     Counter {
-        /// What it begins with.
+        /// The counter's initial value.
         initial: i64,
-        /// Its calls.
+        /// The calls on the counter.
         calls: &'c Calls<Counter>,
     },
     /// A set that only grows.
     GrowSet(&'c Calls<GrowSet>),
     /// A queue.
     Queue {
-        /// Whether values leave it in the order in which they came.
+        /// Whether the queue is first in, first out.
         ordered: bool,
-        /// Its calls.
+        /// The calls on the queue.
         calls: &'c Calls<Queue>,
     },
     /// A stack.
     Stack(&'c Calls<Stack>),
 }
 
-/// What a near-linear engine found. Calls are named by their positions.
+/// The result of a near-linear engine. Calls are identified by their positions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Decision {
     /// A legal order exists.
     Linearizable,
-    /// These calls, ascending, already contradict each other.
+    /// No legal order exists, because the listed calls contradict each other.
     Not {
-        /// The anomaly's name in evidence.
+        /// The anomaly name used in the evidence.
         why: &'static str,
-        /// The calls.
+        /// The positions of the calls, in ascending order.
         calls: Vec<usize>,
     },
 }
 
 impl Decision {
-    /// A contradiction between these calls, in any order.
+    /// Creates a violation from `calls`, which may be unsorted and contain duplicates.
     pub(crate) fn violation(why: &'static str, calls: impl IntoIterator<Item = usize>) -> Decision {
         let mut calls: Vec<usize> = calls.into_iter().collect();
         calls.sort_unstable();

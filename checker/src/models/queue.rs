@@ -1,4 +1,5 @@
-//! Queues: `enqueue` a value, `dequeue` the oldest one, or any one if the queue keeps no order.
+//! A queue with `enqueue` and `dequeue` operations. A dequeue returns the oldest value, or any value if the queue is
+//! unordered.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -6,30 +7,30 @@ use std::sync::Arc;
 use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
 use crate::{Operation, Outcome, Value};
 
-/// The values in the queue: the oldest first, or sorted if the queue keeps no order.
+/// The contents of a queue. Values are stored oldest first, or sorted if the queue is unordered.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Queue {
     values: Arc<Vec<Value>>,
     ordered: bool,
 }
 
-/// What a queue is asked.
+/// An operation on a queue.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum QueueOp {
-    /// Put a value in.
+    /// Adds a value.
     Enqueue(Value),
-    /// Take a value out.
+    /// Removes a value.
     Dequeue,
 }
 
-/// What a queue answers.
+/// A response from a queue.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum QueueRet {
-    /// Done as asked.
+    /// The enqueue succeeded.
     Done,
-    /// The value taken out.
+    /// The dequeue returned this value.
     Value(Value),
-    /// There was none.
+    /// The dequeue found the queue empty.
     Empty,
 }
 
@@ -69,8 +70,8 @@ impl Model for Queue {
                 }?;
                 Some(self.with_change(|values| drop(values.remove(index))))
             }
-            // Which value an unanswered dequeue took from an unordered queue is unknown. It matters only to an answer that the
-            // queue is empty, and before that one all values have to go: so the first is as good as any.
+            // A pending dequeue on an unordered queue may have removed any value. The choice only matters to a later
+            // empty dequeue, which requires all values to be gone, so removing the first value is sufficient.
             (QueueOp::Dequeue, _) => {
                 (!self.values.is_empty()).then(|| self.with_change(|values| drop(values.remove(0))))
             }
@@ -94,10 +95,10 @@ impl Model for Queue {
     }
 }
 
-/// How operations are read as a queue's, which begins empty.
+/// Decodes history operations as operations on a queue that is initially empty.
 #[derive(Clone, Copy, Debug)]
 pub struct QueueSpec {
-    /// First in, first out; else any value may come out.
+    /// Whether the queue is first in, first out. If not, a dequeue may return any value in the queue.
     pub ordered: bool,
 }
 
@@ -148,7 +149,8 @@ impl Specification for QueueSpec {
         Some(KnownObject::Queue { ordered: self.ordered, calls })
     }
 
-    /// A pending enqueue of a value that nobody got; and, of an unordered queue that nobody found empty, any pending dequeue.
+    /// Skips each pending enqueue whose value was never dequeued. Also skips all pending dequeues if the queue is
+    /// unordered and was never found empty.
     fn needless(&self, calls: &Calls<Queue>) -> Vec<bool> {
         let was_found_empty = calls.iter().any(|call| call.ret_value == Some(QueueRet::Empty));
         let dequeued_values: BTreeSet<&Value> =
@@ -160,8 +162,8 @@ impl Specification for QueueSpec {
         calls.iter().map(|call| call.is_pending() && is_skippable(&call.op)).collect()
     }
 
-    /// All that put a value in together with all that took it out; not while a dequeue that never returned may have
-    /// taken any.
+    /// Groups the enqueues and dequeues of each value. Returns no groups if there is a pending dequeue, because it may
+    /// have removed any value.
     fn bundles(&self, calls: &Calls<Queue>) -> Vec<Vec<usize>> {
         let mut bundles: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
         for (i, call) in calls.iter().enumerate() {

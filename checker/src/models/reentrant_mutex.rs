@@ -1,11 +1,11 @@
-//! A lock that its holder may take again, and gives back as often as it took it: Jepsen's `reentrant-mutex` (its tests of
-//! Hazelcast).
+//! A lock that its holder can acquire repeatedly and must release the same number of times. This is the
+//! `reentrant-mutex` model from Jepsen's Hazelcast tests.
 
 use super::mutex::{MutexOp, MutexRet, MutexSpec};
 use super::{DecodedOp, Model, Specification, Undecodable};
 use crate::Operation;
 
-/// Who holds the lock, and how many times.
+/// The process that holds the lock and its hold count, or `None` if the lock is free.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ReentrantMutex(pub Option<(u64, u32)>);
 
@@ -43,11 +43,11 @@ impl Model for ReentrantMutex {
     }
 }
 
-/// How operations are read as those of such a lock, which nobody holds at first.
+/// Decodes history operations as operations on a reentrant lock that is initially free.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ReentrantMutexSpec;
 
-/// As of a lock that knows its owners.
+/// The specification of a plain lock with owners, which decodes and describes operations in the same way.
 const OWNED_MUTEX: MutexSpec = MutexSpec { owners: true };
 
 impl Specification for ReentrantMutexSpec {

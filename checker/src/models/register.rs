@@ -1,7 +1,7 @@
-//! A register, with compare-and-set, claim (set if absent) and delete: one value that is read and replaced.
+//! A register that holds one value. It supports read, write, compare-and-set, claim (set if absent) and delete.
 //!
-//! A refusal that shows the present state ([`Value::refused`]) is a read of it; one to a compare-and-set shows besides
-//! that it was not the expected value.
+//! A refusal that includes the current value ([`Value::refused`]) counts as a read. A refused compare-and-set also
+//! shows that the current value differed from the expected value.
 
 use std::collections::BTreeMap;
 
@@ -12,35 +12,35 @@ use crate::{Evidence, Operation, Outcome, Value};
 #[doc(hidden)]
 pub use crate::compat::register_aliases::*;
 
-/// The value that the register holds; [`Value::Nil`] while there is none.
+/// The register's value, or [`Value::Nil`] if the register is empty.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Register(pub Value);
 
-/// What a register is asked.
+/// An operation on a register.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum RegisterOp {
-    /// Its value.
+    /// Reads the value.
     Read,
-    /// Set it, whatever it holds.
+    /// Sets the value unconditionally.
     Write(Value),
-    /// Set it to the second value if it holds the first.
+    /// Sets the register to the second value if it holds the first value.
     Cas(Value, Value),
-    /// Set it if it holds nothing.
+    /// Sets the value if the register is empty.
     Claim(Value),
-    /// Set it if it holds nothing; fine too if it already holds this.
+    /// Sets the value if the register is empty. Also succeeds if the register already holds this value.
     Create(Value),
-    /// Empty it; refused if it holds nothing.
+    /// Empties the register. The operation is refused if the register is already empty.
     Delete,
 }
 
-/// What a register answers.
+/// A response from a register.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum RegisterRet {
-    /// Done as asked.
+    /// The operation succeeded.
     Done,
-    /// The value, to a read.
+    /// The read returned this value.
     Value(Value),
-    /// Refused, and this is the present value.
+    /// The operation was refused. Holds the register's current value.
     Refused(Value),
 }
 
@@ -78,7 +78,7 @@ impl Model for Register {
 }
 
 impl RegisterOp {
-    /// The value that it leaves behind if it takes effect.
+    /// Returns the value that the operation writes if it takes effect.
     pub(crate) fn written_value(&self) -> Option<&Value> {
         match self {
             RegisterOp::Read => None,
@@ -89,7 +89,7 @@ impl RegisterOp {
         }
     }
 
-    /// The value that the register held, as this operation shows it.
+    /// Returns the previous value of the register, if this operation and its response imply it.
     pub(crate) fn observed_value<'a>(&'a self, ret: Option<&'a RegisterRet>) -> Option<&'a Value> {
         match (self, ret) {
             (_, Some(RegisterRet::Value(value) | RegisterRet::Refused(value))) => Some(value),
@@ -99,7 +99,7 @@ impl RegisterOp {
         }
     }
 
-    /// All values that the register may have held for this operation to be answered so.
+    /// Returns the previous register values under which this operation could have produced `ret`.
     fn expected_values<'a>(&'a self, ret: Option<&'a RegisterRet>) -> impl Iterator<Item = &'a Value> {
         let created_value = match (self, ret) {
             (RegisterOp::Create(new), None | Some(RegisterRet::Done)) => Some(new),
@@ -109,29 +109,31 @@ impl RegisterOp {
     }
 }
 
-/// What a read that was answered with nil says.
+/// The meaning of a read that returns nil.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NilReads {
-    /// That there was no value.
+    /// The register was empty.
     Absent,
-    /// Nothing: its answer is not known, as in Knossos' histories.
+    /// The result of the read is unknown, as in Knossos histories.
     Unknown,
 }
 
-/// How operations are read as a register's.
+/// Decodes history operations as register operations.
 #[derive(Clone, Debug)]
 pub struct RegisterSpec {
-    /// The value before everything.
+    /// The register's initial value.
     pub initial: Value,
-    /// What a nil read says.
+    /// The meaning of a read that returns nil.
     pub nil_reads: NilReads,
-    /// Whether values are tuples `[key value]` of independent registers.
+    /// Whether values are `[key value]` tuples that address independent registers.
     pub tuples: bool,
 }
 
 impl RegisterSpec {
-    /// One that begins with `initial`. A register that begins with a value never holds none unless it is deleted, so there
-    /// a nil read says nothing.
+    /// Creates a specification for a register that starts with `initial`.
+    ///
+    /// If `initial` is not nil, the register can only become empty through a delete, so nil reads are treated as
+    /// unknown.
     pub fn new(initial: Value) -> RegisterSpec {
         let nil_reads = if initial.is_nil() { NilReads::Absent } else { NilReads::Unknown };
         RegisterSpec { initial, nil_reads, tuples: false }
@@ -270,7 +272,8 @@ impl Specification for RegisterSpec {
         self.initial.clone()
     }
 
-    /// A pending write is needed only for a value that somebody saw or was content with, or that a needed operation expects.
+    /// Skips each pending write, unless its value was observed or expected by a call that is not skipped. Nothing is
+    /// skipped if the history has a delete.
     fn needless(&self, calls: &Calls<Register>) -> Vec<bool> {
         let has_deletes = calls.iter().any(|call| call.op == RegisterOp::Delete);
         let mut skippable: Vec<bool> = calls.iter().map(|call| call.is_pending() && !has_deletes).collect();
@@ -292,7 +295,7 @@ impl Specification for RegisterSpec {
         skippable
     }
 
-    /// All that wrote a value together with all that saw it; compare-and-sets tie the values that they name.
+    /// Groups the calls that wrote or observed each value. A compare-and-set merges the groups of its two values.
     fn bundles(&self, calls: &Calls<Register>) -> Vec<Vec<usize>> {
         if calls.iter().any(|call| call.op == RegisterOp::Delete) {
             return Vec::new();
@@ -316,7 +319,7 @@ impl Specification for RegisterSpec {
     }
 }
 
-/// Values tied into groups.
+/// A union-find structure over values.
 #[derive(Default)]
 struct UnionFind<'v> {
     ids: BTreeMap<&'v Value, usize>,

@@ -1,4 +1,4 @@
-//! A set: `add` an element, `remove` one, `read` all of them.
+//! A set with `add`, `remove` and `read` operations. A read returns all elements.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -6,24 +6,24 @@ use std::sync::Arc;
 use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
 use crate::{Operation, Outcome, Value};
 
-/// The elements. Shared, for a search holds many states that differ in one element.
+/// The elements of a set. They are behind an `Arc` because a search holds many similar states.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct GrowSet(pub Arc<BTreeSet<Value>>);
 
-/// What a set is asked.
+/// An operation on a set.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum SetOp {
-    /// All elements.
+    /// Reads all elements.
     Read,
-    /// One element more.
+    /// Adds an element.
     Add(Value),
-    /// One element less, if it is there.
+    /// Removes an element if it is present.
     Remove(Value),
 }
 
 impl Model for GrowSet {
     type Op = SetOp;
-    /// The elements that were read; none of an addition, and of a read that shows one of them twice, as no set does.
+    /// The elements returned by a read. It is `None` for an update, and for an illegal read that contains duplicates.
     type Ret = Option<Arc<BTreeSet<Value>>>;
 
     fn step(&self, op: &SetOp, ret: Option<&Self::Ret>) -> Option<GrowSet> {
@@ -61,7 +61,7 @@ impl Model for GrowSet {
     }
 }
 
-/// How operations are read as a set's, which begins empty.
+/// Decodes history operations as operations on a set that is initially empty.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SetSpec;
 
@@ -116,13 +116,13 @@ impl Specification for SetSpec {
         (!calls.iter().any(is_removal)).then_some(KnownObject::GrowSet(calls))
     }
 
-    /// A pending addition of an element that nobody saw.
+    /// Skips each pending add whose element was never read.
     fn needless(&self, calls: &Calls<GrowSet>) -> Vec<bool> {
         let observed = observed_elements(calls);
         calls.iter().map(|call| call.is_pending() && is_unobserved_add(&call.op, &observed)).collect()
     }
 
-    /// Additions of elements that nobody saw.
+    /// Returns the adds whose elements were never read, each as its own group.
     fn bundles(&self, calls: &Calls<GrowSet>) -> Vec<Vec<usize>> {
         let observed = observed_elements(calls);
         (0..calls.len()).filter(|&i| is_unobserved_add(&calls[i].op, &observed)).map(|i| vec![i]).collect()

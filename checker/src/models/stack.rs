@@ -1,4 +1,4 @@
-//! A stack: `push` a value, `pop` the youngest one.
+//! A stack with `push` and `pop` operations. A pop returns the most recently pushed value.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -6,27 +6,27 @@ use std::sync::Arc;
 use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
 use crate::{Operation, Outcome, Value};
 
-/// The values in the stack, the youngest last.
+/// The contents of a stack, with the top value last.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Stack(Arc<Vec<Value>>);
 
-/// What a stack is asked.
+/// An operation on a stack.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum StackOp {
-    /// Put a value on top.
+    /// Pushes a value.
     Push(Value),
-    /// Take the value on top.
+    /// Removes the top value.
     Pop,
 }
 
-/// What a stack answers.
+/// A response from a stack.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum StackRet {
-    /// Done as asked.
+    /// The push succeeded.
     Done,
-    /// The value taken.
+    /// The pop returned this value.
     Value(Value),
-    /// There was none.
+    /// The pop found the stack empty.
     Empty,
 }
 
@@ -77,7 +77,7 @@ impl Model for Stack {
     }
 }
 
-/// How operations are read as a stack's, which begins empty.
+/// Decodes history operations as operations on a stack that is initially empty.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StackSpec;
 
@@ -128,7 +128,8 @@ impl Specification for StackSpec {
         Some(KnownObject::Stack(calls))
     }
 
-    /// A pending push of a value that nobody got: what took it can only be a pending pop, which is left out with it.
+    /// Skips each pending push whose value was never returned. Only a pending pop could have removed that value, and
+    /// that pop can be skipped as well.
     fn needless(&self, calls: &Calls<Stack>) -> Vec<bool> {
         let popped_values: BTreeSet<&Value> =
             calls.iter().filter_map(|call| call.ret_value.as_ref()?.value()).collect();
@@ -136,7 +137,8 @@ impl Specification for StackSpec {
         calls.iter().map(|call| call.is_pending() && is_skippable(&call.op)).collect()
     }
 
-    /// All that pushed a value together with all that popped it; not while a pop that never returned may have taken any.
+    /// Groups the pushes and pops of each value. Returns no groups if there is a pending pop, because it may have
+    /// removed any value.
     fn bundles(&self, calls: &Calls<Stack>) -> Vec<Vec<usize>> {
         let mut bundles: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
         for (i, call) in calls.iter().enumerate() {

@@ -1,12 +1,14 @@
-//! Predicate reads (Adya's G2): for each key two transactions ask for rows that match, and insert one only if there is none.
-//! If both commit, each missed the other's row, which no serial order allows. As `jepsen.tests.adya` writes it: `insert` with
-//! `[key [a b]]`, where one of the two ids is nil.
+//! Checks for Adya's G2 anomaly on predicate reads.
+//!
+//! For each key, two transactions query for matching rows and insert a row only if none exists. If both commit, each
+//! missed the other's row, which no serial order allows. Operations use the format of `jepsen.tests.adya`: `insert`
+//! with `[key [a b]]`, where one of the two IDs is nil.
 
 use std::collections::BTreeMap;
 
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker.
+/// A checker that reports keys for which more than one conditional insert committed.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct AdyaG2;
 

@@ -1,7 +1,8 @@
-//! Auctions: each item has one winner, whoever announces it, and nobody was outbid by less.
+//! Checks auctions. All announcements for an item must name the same winner, and no bid may lose to a lower bid.
 //!
-//! Exact for what announcements can show. Whoever set the winner looked at the bids after the first announcement began, so
-//! that a bid acknowledged before that was among them, unless the bids were not linearizable.
+//! The check is exact for everything that announcements can reveal. The node that chose the winner read the bids after
+//! the first announcement was invoked. If the bids are linearizable, that node saw every bid that was acknowledged
+//! before then.
 
 use std::collections::BTreeMap;
 
@@ -10,28 +11,31 @@ use crate::finding::{Finding, record};
 use crate::history::Operation;
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker: `bid` takes a whole number, `announce` answers the winning one, or nil if nobody had bid. Each key is an item.
+/// A checker for auctions, where each key is an item. `bid` takes an integer amount. `announce` returns the winning
+/// amount, or nil if there are no bids.
 #[derive(Clone, Copy, Debug)]
 pub struct Auction {
-    /// Whether one winner is promised at any time, and the highest bid; else only that all agree in the end.
+    /// Whether the system guarantees that every announcement names the same, highest bid. If not, announcements only
+    /// need to agree eventually.
     pub linearizable: bool,
-    /// The index at which the quiet period ended: announcements from there on must agree.
+    /// The history index at which the quiet period ended. Announcements from this index on must agree.
     pub settled_from: u64,
 }
 
-/// What happened to one item.
+/// The operations on one item.
 #[derive(Default)]
 struct Item<'h> {
     bids: Vec<(i64, Operation<'h>)>,
-    /// All attempts that may have had an effect.
+    /// The announcements that may have taken effect.
     announcements: Vec<Operation<'h>>,
-    /// What was answered, in the order of the invocations.
+    /// The winning amounts that announcements returned, in invocation order.
     winners: Vec<(i64, Operation<'h>)>,
 }
 
-/// Every item, and why the first announcement that means nothing means nothing. An `Err` for what leaves open what was bid.
+/// The items by key, and the error message for the first announcement whose response could not be decoded.
 type Items<'h> = (BTreeMap<&'h Value, Item<'h>>, Option<String>);
 
+/// Groups the operations by item. Fails if the history is malformed or the bids cannot be determined.
 fn group_by_item(history: &History) -> Result<Items<'_>, String> {
     let (mut items, mut decode_error) = (BTreeMap::<&Value, Item<'_>>::new(), None);
     for operation in history.operations().map_err(|unpaired| unpaired.to_string())? {
@@ -59,7 +63,7 @@ fn group_by_item(history: &History) -> Result<Items<'_>, String> {
 }
 
 impl<'h> Item<'h> {
-    /// A winner that nobody had bid by then.
+    /// Finds an announced winner that had not been bid by the time the announcement completed.
     fn find_phantom_winner(&self) -> Option<[(i64, Operation<'h>); 1]> {
         let was_bid = |(winner, announcement): &&(i64, Operation<'_>)| {
             self.bids.iter().any(|(bid, bid_op)| bid == winner && Some(bid_op.invoked_at) < announcement.completed_at)
@@ -67,14 +71,14 @@ impl<'h> Item<'h> {
         self.winners.iter().find(|winner| !was_bid(winner)).map(|winner| [*winner])
     }
 
-    /// The first two answers that differ, of those from an index on.
+    /// Finds the first two announcements at or after index `start_index` that name different winners.
     fn find_conflicting_winners(&self, start_index: u64) -> Option<[(i64, Operation<'h>); 2]> {
         let mut announcements = self.winners.iter().filter(|(_, announce)| announce.index() >= start_index);
         let first = announcements.next()?;
         announcements.find(|(winner, _)| *winner != first.0).map(|other| [*first, *other])
     }
 
-    /// A bid that was acknowledged before the first announcement began, and a lower winner.
+    /// Finds a bid that was acknowledged before the first announcement was invoked, but lost to a lower bid.
     fn find_ignored_higher_bid(&self) -> Option<[(i64, Operation<'h>); 2]> {
         let first_announced_at = self.announcements.first()?.invoked_at;
         let is_acknowledged_in_time = |(_, bid): &&(i64, Operation<'_>)| {
@@ -122,7 +126,8 @@ impl Checker for Auction {
     }
 }
 
-/// How many winners each item had that was announced at all, by the word of whoever was asked.
+/// Returns the number of distinct announced winners for each item that has any. Fails if an operation cannot be
+/// decoded.
 pub fn winners(history: &History) -> Result<Vec<usize>, String> {
     let (items, decode_error) = group_by_item(history)?;
     if let Some(reason) = decode_error {

@@ -1,8 +1,11 @@
-//! Counters: every read lies between what must and what may have been added.
+//! Checks that every read of a counter lies between a lower and an upper bound.
 //!
-//! A read's lower bound is the sum of the increments acknowledged before it began, its upper bound the sum of those not
-//! failed that began before it ended; a negative amount moves the other bound. A read that began after the quiet period
-//! (`settled_from`) must be explained exactly: every acknowledged amount once, every pending one once or never.
+//! The lower bound is the sum of the increments acknowledged before the read was invoked. The upper bound is the sum of
+//! the increments that did not fail and were invoked before the read completed. For a negative amount, the two rules
+//! are swapped.
+//!
+//! A read invoked after the quiet period (`settled_from`) must match an exact sum. That sum includes every acknowledged
+//! amount once, and every pending amount at most once.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,24 +14,28 @@ use crate::finding::{Finding, record};
 use crate::history::Operation;
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// At most so many distinct sums of pending amounts are compared; with more, only the bounds judge.
+/// The maximum number of distinct sums to enumerate for pending amounts. Beyond this limit, only the bounds are
+/// checked.
 const MAX_SUMS: usize = 100_000;
 
-/// At most so many wrong reads of one counter are reported, each with all the amounts that bear on it.
+/// The maximum number of invalid reads reported per counter. Each report lists all relevant updates.
 const MAX_REPORTED_READS: usize = 8;
 
-/// The checker: `add` (also `inc`, `increment`, one if without amount; `dec`, `decrement`) and `read`.
+/// A checker for counters. It supports `read`, `add`, `inc`, `increment`, `dec` and `decrement`. The amount defaults to
+/// 1.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Counter {
-    /// What the counter held at first.
+    /// The counter's initial value.
     pub initial: i64,
-    /// Reads from this index on began after the quiet period, when every acknowledged increment is to be seen.
+    /// The history index at which the quiet period ended. Reads from this index on must reflect every acknowledged
+    /// update.
     pub settled_from: Option<u64>,
-    /// Whether other reads may lag behind: they may show less than was acknowledged, but never more than may have been added.
+    /// Whether reads before `settled_from` may be stale. A stale read may be below the lower bound, but never above the
+    /// upper bound.
     pub may_lag: bool,
 }
 
-/// The amount by which an operation changes the counter, if that is what it does.
+/// Returns the amount by which `operation` changes the counter, or `None` if it is not a valid update.
 pub(crate) fn amount(operation: &Operation<'_>) -> Option<i64> {
     let argument = &operation.invocation.value;
     let amount = if argument.is_nil() { Some(1) } else { argument.as_int() };
@@ -39,7 +46,7 @@ pub(crate) fn amount(operation: &Operation<'_>) -> Option<i64> {
     }
 }
 
-/// A read with what it showed.
+/// A read and the value that it returned.
 type ObservedRead<'h> = (Operation<'h>, i64);
 
 struct Add<'h> {
@@ -54,12 +61,12 @@ impl Add<'_> {
     }
 }
 
-/// How many additions a read may and must have seen.
+/// The number of updates that a read may have observed, and the number that it must have observed.
 type UpdateCounts = (usize, usize);
-/// The sums that a final read can show, if they are few enough.
+/// The values that a final read may return, or `None` if there are too many to enumerate.
 type PossibleSums = Option<BTreeSet<i128>>;
 
-/// Sums of positive and of negative amounts, each of all additions up to a place in the history.
+/// Prefix sums of the updates, as `(history position, sum of positive amounts, sum of negative amounts)`.
 struct PrefixSums(Vec<(usize, i128, i128)>);
 
 impl PrefixSums {
@@ -74,7 +81,7 @@ impl PrefixSums {
         PrefixSums(amounts.into_iter().map(accumulate).collect())
     }
 
-    /// How many additions lie before a place, and their sums.
+    /// Returns the number of updates before position `position`, followed by their positive and negative sums.
     fn before(&self, position: usize) -> (usize, i128, i128) {
         let count = self.0.partition_point(|(update_position, ..)| *update_position < position);
         let (_, positive, negative) = count.checked_sub(1).map_or((0, 0, 0), |last| self.0[last]);
@@ -83,15 +90,15 @@ impl PrefixSums {
 }
 
 impl Counter {
-    /// The reads that lie outside their bounds, each with the amounts that make the bound it breaks; and one within them
-    /// that can't be decided exactly, if there is one.
+    /// Returns a finding for each invalid read. Also returns the index of the first read that is within its bounds but
+    /// could not be checked exactly.
     fn check_reads(&self, key: &Value, adds: &[Add<'_>], reads: &[ObservedRead<'_>]) -> (Vec<Finding>, Option<u64>) {
         let mut violations = Vec::new();
         let mut undecided = None;
         let invoked_sums = PrefixSums::new(adds.iter().map(|add| (add.operation.invoked_at, add.amount)).collect());
         let acked = adds.iter().filter(|add| matches!(add.operation.outcome(), Outcome::Ok(_)));
         let acked = PrefixSums::new(acked.filter_map(|add| Some((add.operation.completed_at?, add.amount))).collect());
-        // reads after the same additions can show the same sums
+        // Reads that follow the same updates have the same possible sums, so cache the last set.
         let mut cache: Option<(UpdateCounts, PossibleSums)> = None;
         for (read, observed) in reads {
             if violations.len() == MAX_REPORTED_READS {
@@ -127,7 +134,8 @@ impl Counter {
         (violations, undecided)
     }
 
-    /// All totals that the acknowledged amounts and any choice of the others can give; `None` past the bound.
+    /// Returns every total formed by the acknowledged amounts plus any subset of the other amounts. Returns `None` if
+    /// there are more than `MAX_SUMS` totals.
     fn possible_sums(&self, adds: &[Add<'_>], read: &Operation<'_>) -> PossibleSums {
         let read_end = read.completed_at.expect("only successful reads are checked");
         let mut sums = BTreeSet::from([i128::from(self.initial)]);
@@ -155,7 +163,7 @@ impl Counter {
     ) -> Finding {
         let is_too_low = name == "below-lower-bound";
         let read_end = read.completed_at.expect("only successful reads are checked");
-        // only what moves the broken bound contradicts: what must be there, or what may be there
+        // The evidence lists only the updates that contribute to the violated bound.
         let affects_bound = |add: &&Add<'_>| {
             add.operation.invoked_at < read_end
                 && (add.acknowledged_before(read.invoked_at)
@@ -225,7 +233,7 @@ impl Checker for Counter {
             let (adds, reads) = keys.entry(&operation.invocation.key).or_default();
             match (operation.f(), operation.outcome()) {
                 (_, Outcome::Fail) => {}
-                // what is refused adds nothing
+                // A refused update has no effect.
                 (f, Outcome::Ok(response)) if f != "read" && response.as_refused().is_some() => {}
                 ("read", Outcome::Ok(response)) => match response.as_refused().unwrap_or(response) {
                     Value::Int(observed) => reads.push((operation, *observed)),

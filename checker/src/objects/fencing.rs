@@ -1,10 +1,14 @@
-//! Fencing tokens: a lock whose holder may be late hands out a number with each acquisition, and what it guards refuses
-//! every write that carries a smaller number than one it has seen (Lamport's leases' remedy, as Kleppmann tells it: "How to
-//! do distributed locking", 2016).
+//! Checks fencing tokens.
 //!
-//! Exact: accepted writes have an order in which tokens never decrease iff no accepted write begins after one with a
-//! larger token was acknowledged. A refusal shows the newest token that was seen, and so is held to the same order. That
-//! two processes never hold the lock at once, and that each holder's token is newer than the last one's, is `fenced-mutex`'s to judge.
+//! A lock holder may act after its lease has expired. The lock therefore issues a token with each acquisition, and the
+//! guarded resource refuses any write whose token is older than a token it has already seen. See Kleppmann, "How to do
+//! distributed locking" (2016).
+//!
+//! The check is exact. The accepted writes have an order with nondecreasing tokens if and only if no accepted write is
+//! invoked after a write with a larger token was acknowledged. A refusal reports the newest token seen, so it must fit
+//! the same order.
+//!
+//! The `fenced-mutex` model checks mutual exclusion, and that each holder's token is newer than the previous holder's.
 
 use std::collections::BTreeMap;
 
@@ -13,13 +17,15 @@ use crate::finding::{Finding, record};
 use crate::history::{Operation, PairingError};
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker: `acquire` answers a token, `write` takes `[token value]`, or only a value and then carries the token of its
-/// process's last acquisition, and is refused with the newest token; `release` is not looked at. One lock and one guarded
-/// object for each key.
+/// A checker for fencing tokens. Each key has one lock and one guarded resource.
+///
+/// `acquire` returns a token. `write` takes `[token value]`, or just a value, in which case it uses the token from the
+/// process's last acquisition. A refused write returns the newest token. `release` is ignored.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Fencing;
 
-/// An operation that shows a token and needs one at least as new as all shown before it began.
+/// An operation with its token. The token must be at least as new as those of all operations that completed before the
+/// invocation.
 struct TokenOp<'h> {
     operation: Operation<'h>,
     token: i64,
@@ -31,23 +37,24 @@ impl TokenOp<'_> {
     }
 }
 
-/// What happened to one key.
+/// The operations on one key.
 #[derive(Default)]
 struct KeyHistory<'h> {
     acquisitions: Vec<TokenOp<'h>>,
-    /// What the guard has seen by each of its answers: the token that it accepted, or the newest that it showed.
+    /// One entry per write response: the token that the resource accepted, or the newest token that it reported in a
+    /// refusal.
     write_tokens: Vec<TokenOp<'h>>,
-    /// Refused writes, with the token that they were shown.
+    /// The refused writes, each with the newest token that the refusal reported.
     refused_writes: Vec<(TokenOp<'h>, i64)>,
 }
 
-/// What was read of a history so far.
+/// The operations decoded so far, grouped by key.
 #[derive(Default)]
 struct KeyHistories<'h> {
     by_key: BTreeMap<&'h Value, KeyHistory<'h>>,
-    /// The token that each process was last given, by key.
+    /// The most recent token of each process, indexed by `(key, process)`.
     last_token: BTreeMap<(&'h Value, u64), i64>,
-    /// Why the first operation that means nothing means nothing.
+    /// The error message for the first operation that could not be decoded.
     decode_error: Option<String>,
 }
 
@@ -77,7 +84,7 @@ impl<'h> KeyHistories<'h> {
         let key_history = self.by_key.entry(key).or_default();
         match (operation.f(), response.as_refused()) {
             ("acquire", None) => {
-                // if it is none, nobody knows what the process carries
+                // Forget the old token first. If the response is not a token, the process's token is unknown.
                 self.last_token.remove(&(key, process));
                 let parse_token = parse_token(response)?;
                 self.last_token.insert((key, process), parse_token);
@@ -98,14 +105,14 @@ impl<'h> KeyHistories<'h> {
     }
 }
 
-/// The first operation that begins after one with a larger token ended (or an equal one, if tokens must differ), with
-/// that one.
+/// Finds the first operation that was invoked after an operation with a larger token completed. If `strict` is set, an
+/// equal token also counts. Returns `(earlier, later)`.
 fn find_token_regression<'a, 'h>(ops: &'a [TokenOp<'h>], strict: bool) -> Option<(&'a TokenOp<'h>, &'a TokenOp<'h>)> {
     let mut by_completion: Vec<&TokenOp<'_>> = ops.iter().collect();
     crate::sort::by_key(&mut by_completion, |op| op.operation.completed_at);
     let mut completed = by_completion.into_iter().peekable();
     let mut newest: Option<&TokenOp<'_>> = None;
-    // in the order of their invocations
+    // The operations are already sorted by invocation time.
     ops.iter().find_map(|op| {
         while let Some(earlier) =
             completed.next_if(|earlier| earlier.operation.completed_at < Some(op.operation.invoked_at))
@@ -224,7 +231,7 @@ mod tests {
         let (stale, undecodable) = ("2 invoke write [1 b]\n2 ok write\n", "3 invoke acquire\n3 ok acquire soon\n");
         assert_eq!(check(&format!("{undecodable}{WRITE_WITH_TOKEN_2}{stale}")), "stale-token-accepted");
         assert_eq!(check(&format!("{undecodable}{WRITE_WITH_TOKEN_2}")), "unknown");
-        // what the process carries is not what it had before
+        // After an undecodable acquisition, the process's earlier token no longer applies.
         let reacquire = "3 invoke acquire\n3 ok acquire 1\n".to_owned() + undecodable;
         assert_eq!(check(&format!("{reacquire}{WRITE_WITH_TOKEN_2}3 invoke write c\n3 ok write c")), "unknown");
     }
@@ -278,7 +285,7 @@ mod tests {
         assert_eq!(check(&format!("{first}2 invoke acquire\n2 ok acquire soon")), "unknown");
     }
 
-    /// Whether the accepted writes can be put in an order that keeps real time and never lowers the token.
+    /// Returns whether the accepted writes have an order that respects real time and never decreases the token.
     fn has_valid_order(writes: &[TokenOp<'_>], placed: u32, min_token: i64) -> bool {
         let is_remaining = |index: &usize| placed >> index & 1 == 0;
         let can_go_next = |index: &usize| {

@@ -1,7 +1,8 @@
-//! Sets judged by their final read alone, after Jepsen's `set`: every element acknowledged before it is there, and
-//! nothing that nobody tried to add. What earlier reads showed is not looked at.
+//! Checks a set using only its final read, like Jepsen's `set` checker. The final read must contain every element
+//! acknowledged before it, and no element that was never added. Earlier reads are ignored.
 //!
-//! Stricter than Jepsen's in two points: an element whose add surely failed must not be there, and none twice.
+//! This checker is stricter than Jepsen's in two ways. An element whose add definitely failed must be absent, and no
+//! element may appear twice.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,11 +10,12 @@ use crate::history::{Events, OperationScratch, PairingError, Span, operation_spa
 use crate::objects::set_full::{ElementOutcome, SetFull};
 use crate::{Cause, Checker, CompactHistory, Event, History, Outcome, Value, Verdict};
 
-/// The checker: the operations of [`SetFull`]; one final read for each key.
+/// A checker that examines the final read of each key. It accepts the same operations as [`SetFull`].
 #[derive(Clone, Copy, Debug, Default)]
 pub struct FinalSet;
 
-/// The history without its reads but the last that was answered, for each key; `None` if a key with adds has none.
+/// Returns the history with only the last successful read of each key. Returns `None` if there is no such read at all,
+/// or if a key with adds has none.
 fn with_final_reads(events: &impl Events) -> Result<Option<History>, PairingError> {
     let spans = operation_spans(events)?;
     let mut final_reads = BTreeMap::<Value, Span>::new();
@@ -76,7 +78,7 @@ fn check_events(events: &impl Events) -> Verdict {
     };
     let is_decided = |outcome| matches!(outcome, ElementOutcome::Stable | ElementOutcome::Failed);
     match report.verdict(false) {
-        // nothing is there and nothing had to be
+        // The final read is empty, and no element was required to be present.
         Verdict::Unknown(_) if report.unreadable.is_empty() && report.counts.stable == 0 => {
             if report.elements.iter().any(|element| is_decided(element.fate)) {
                 Verdict::VALID
@@ -105,7 +107,7 @@ mod tests {
         assert_eq!(check(&format!("{ADDED}1 invoke read\n1 ok read [9]\n1 invoke read\n1 ok read [7]")), "valid");
         assert_eq!(check(&format!("{ADDED}1 invoke read\n1 ok read [7]\n1 invoke read\n1 ok read []")), "lost");
         assert_eq!(check(&format!("{ADDED}1 invoke read\n1 ok read [7 9]")), "phantom");
-        // the last to be answered, not the last to begin
+        // The final read is the last to complete, not the last to be invoked.
         assert_eq!(check(&format!("1 invoke read\n{ADDED}2 invoke read\n2 ok read []\n1 ok read [7]")), "valid");
     }
 

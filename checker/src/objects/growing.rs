@@ -1,6 +1,8 @@
-//! Timestamps and revisions that only grow: whoever asks after another was answered gets a larger one (of a timestamp oracle),
-//! or one that is no smaller (of the revision of a store that is read). Exact: such answers have an order in real time iff no
-//! operation that began after another was answered shows less.
+//! Checks that timestamps or revisions increase monotonically.
+//!
+//! An operation invoked after another completed must return a larger number (for a timestamp oracle), or a number that
+//! is not smaller (for the revision of a store). The check is exact: a real-time order exists if and only if no such
+//! pair of operations violates this rule.
 
 use std::collections::BTreeMap;
 
@@ -9,18 +11,20 @@ pub use crate::compat::in_objects_growing::*;
 use crate::history::Operation;
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker: every operation answers a whole number, whatever its name is; one row of numbers for each key.
+/// A checker for monotonic numbers. Every operation must return an integer, regardless of its name. Each key is a
+/// separate sequence.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Monotonic {
-    /// Whether no number is given twice.
+    /// Whether the numbers must be strictly increasing, so that no number is returned twice.
     pub strictly: bool,
 }
 
-/// An answered operation with its number.
+/// A successful operation and the number that it returned.
 type Observation<'h> = (Operation<'h>, i64);
 
 impl Monotonic {
-    /// The first operation that shows too little, with the one before it that shows more.
+    /// Finds the first operation whose number is too small. Returns `(earlier, later)`, where `earlier` completed
+    /// before `later` was invoked.
     fn find_regression<'s, 'h>(
         self,
         observations: &'s [Observation<'h>],
@@ -40,7 +44,7 @@ impl Monotonic {
         })
     }
 
-    /// Two operations that were given one number, though neither began after the other.
+    /// In strict mode, finds two concurrent operations that returned the same number.
     fn find_duplicate<'s, 'h>(
         self,
         observations: &'s [Observation<'h>],

@@ -1,6 +1,8 @@
-//! Registers that only grow, several read at once: in whatever order the reads came, no register may go back in it (Jepsen's
-//! `monotonic-cycle`). Two reads that saw two registers grow one after the other, each in its own order, show a read skew.
-//! Exact for that: an order exists iff the orders of the single registers have no cycle.
+//! Checks atomic reads of several registers that only increase (Jepsen's `monotonic-cycle`).
+//!
+//! The reads must have an order in which no register decreases. Two reads that observe two registers increasing in
+//! opposite orders show read skew. The check is exact: such an order exists if and only if the per-register orders form
+//! no cycle.
 
 use std::collections::BTreeMap;
 
@@ -10,17 +12,19 @@ use crate::txn::cycles::shortest;
 use crate::txn::graph::{Builder, WW};
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker: a read answers a map of keys and whole numbers, a step up `[key number]`, or a map too.
+/// A checker for monotonic registers. A read returns a map from keys to integers. An increment returns `[key number]`
+/// or a map.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct MonotonicMap;
 
-/// An answered operation, by its index, with the numbers that it shows.
+/// The index of a successful operation and the numbers that it returned.
 struct Observation<'h> {
     index: u64,
     numbers: BTreeMap<&'h Value, i64>,
 }
 
-/// The numbers of an answer; `None` if it is neither a map nor a pair. What has no number yet shows nothing.
+/// Parses the numbers in a response, skipping nil entries of a map. Returns `None` if the response is not a map of
+/// integers or a `[key number]` pair.
 fn parse_numbers(response: &Value) -> Option<BTreeMap<&Value, i64>> {
     let entry = |(key, number): (_, &Value)| number.as_int().map(|number| (key, number));
     match (response.as_map(), response.as_list()) {
@@ -45,7 +49,7 @@ impl Checker for MonotonicMap {
             let Outcome::Ok(response) = operation.outcome() else { continue };
             match parse_numbers(response) {
                 Some(numbers) => observations.push(Observation { index: operation.index(), numbers }),
-                // a step up may be answered with no more than that it was done
+                // An increment may be acknowledged without returning a number.
                 None if operation.f() != "read" => {}
                 None => {
                     let reason = format!("#{}: the result {response} is not a map of integers", operation.index());
@@ -69,7 +73,8 @@ impl Checker for MonotonicMap {
     }
 }
 
-/// Leads from whoever saw a number to those who saw the next larger one of that key.
+/// Builds a graph with an edge from each operation that observed a number to each operation that observed the next
+/// larger number for that key.
 fn build_order_graph(observations: &[Observation<'_>]) -> Builder {
     let mut keys: BTreeMap<&Value, BTreeMap<i64, Vec<u32>>> = BTreeMap::new();
     for (position, observation) in (0..).zip(observations) {
@@ -130,7 +135,7 @@ mod tests {
         assert_eq!(check_reads(&["{x 1 y 1}", "{x 2 y 1}", "{x 2 y 2}"]), "valid");
         assert_eq!(check_reads(&["{x 2 y 1}", "{x 1 y 2}"]), "read-skew");
         assert_eq!(check_reads(&["{x 1 y 2}", "{y 1 z 2}", "{z 1 x 2}"]), "read-skew");
-        // in which order they were answered does not matter
+        // The real-time order of the reads does not matter.
         assert_eq!(check_reads(&["{x 2 y 2}", "{x 1 y 1}"]), "valid");
         assert_eq!(check_reads(&["{x 1}", "{x 2}"]), "vacuous");
         assert_eq!(check_reads(&["7"]), "unknown");

@@ -1,12 +1,18 @@
-//! Logs that are sent to and polled from, such as Kafka's topic partitions: every message that was acknowledged is there,
-//! once, at one offset, and consumers see all of them, in order. After Jepsen's `kafka`, whose names the anomalies bear.
+//! Checks logs with `send` and `poll` operations, such as Kafka's topic partitions.
 //!
-//! Two things are normal there and no contradiction: messages of several transactions interleave, and so may precede each
-//! other in a cycle. A message is `unseen` if it was acknowledged and no poll shows it: a test ends with polls of all logs.
+//! Every acknowledged message must appear exactly once, at one offset, and consumers must see all messages in order.
+//! The checker and its anomaly names follow Jepsen's `kafka` checker.
 //!
-//! Other than Jepsen's: a message that nobody sent is a contradiction; a value that is sent again may be polled again, and
-//! leaves the verdict open; what was polled is never unseen, whoever sent it; and a poll that shows nothing does not make its
-//! consumer forget where it was.
+//! Two behaviors are legal: messages from different transactions may interleave, and the transactions' writes may
+//! therefore form a cycle. A message is `unseen` if it was acknowledged but never polled, so a test must end by polling
+//! all logs.
+//!
+//! The checker differs from Jepsen's in these ways:
+//!
+//! * Polling a message that was never sent is a violation.
+//! * A value that is sent twice may be polled twice, and makes the verdict inconclusive.
+//! * A polled message is never `unseen`, regardless of its sender.
+//! * An empty poll does not reset the consumer's position.
 
 mod cycles;
 mod delivery;
@@ -23,18 +29,19 @@ use crate::{Cause, Checker, Evidence, History, Value, Verdict};
 use offsets::OffsetIndex;
 use traffic::Traffic;
 
-/// The checker: `send`, `poll` and `txn` with micro-operations, `assign` and `subscribe` with keys.
+/// A checker for Kafka-style logs. `send`, `poll` and `txn` take a list of micro-operations. `assign` and `subscribe`
+/// take a list of keys.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Kafka {
-    /// Whether the system chooses which keys a consumer gets, as it does for those that subscribe: then a consumer may find
-    /// itself elsewhere in a log from one operation to the next.
+    /// Whether the system assigns keys to consumers, as it does with `subscribe`. If so, a consumer's position in a log
+    /// may change between operations.
     pub rebalanced: bool,
 }
 
-/// At most so many contradictions of one kind are reported.
+/// The maximum number of violations reported for each kind of anomaly.
 const MAX_REPORTS_PER_ANOMALY: usize = 4;
 
-/// What was found.
+/// The violations found so far.
 #[derive(Default)]
 struct Findings {
     counts: BTreeMap<String, usize>,
@@ -72,7 +79,7 @@ impl Checker for Kafka {
         orders::check_within_operations(&traffic, &offsets, &mut findings);
         orders::check_between_operations(&traffic, &offsets, self.rebalanced, &mut findings);
         cycles::check_cycles(&traffic, &mut findings);
-        // what is only missing says less than what is wrong
+        // List `unseen` messages last, because a missing message is weaker evidence than the other anomalies.
         crate::sort::by_key(&mut findings.evidence, |evidence| evidence.anomaly == "unseen");
         Verdict::from_violations(findings.evidence, describe_duplicate_send(&traffic), || {
             if traffic.messages.iter().any(|message| message.first_ok_poll.is_some()) {
@@ -84,7 +91,7 @@ impl Checker for Kafka {
     }
 }
 
-/// Why the order of a log is not known, if somebody sent a value twice.
+/// If a value was sent twice, returns a message explaining that the log's order cannot be checked.
 fn describe_duplicate_send(traffic: &Traffic<'_>) -> Option<String> {
     let duplicate = traffic.messages.iter().find(|message| message.senders.len() > 1)?;
     let (second_sender, log) = (traffic.index(duplicate.senders[1]), &traffic.keys[duplicate.key as usize]);

@@ -1,8 +1,12 @@
-//! Kept names: who has a name is reached by it for as long as it lives, and nobody else is.
+//! Checks a process name registry. While a registered process is alive, its name must resolve to that process and to no
+//! other.
 //!
-//! A process registers once, at the node where it lives, and ends with that node. Where names are agreed on, nothing else takes a
-//! name from it. Where each side of a cut may give out a name, one of two holders is stopped when they meet, so that only the
-//! reads after the quiet period are judged, and a name may be free if any of its holders can have died: the one that stayed.
+//! A process registers once, on its own node, and dies with that node. If the registry uses consensus, only the
+//! process's death releases the name.
+//!
+//! If both sides of a partition can assign a name, one of the two holders is stopped when the partition heals. In that
+//! mode, only reads after the quiet period are checked. The name may be free if any of its holders could have died,
+//! because that holder may have been the survivor.
 
 use std::collections::BTreeMap;
 
@@ -12,23 +16,24 @@ use crate::history::Operation;
 use crate::registers::monotonic::Monotonic;
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker: `claim` takes a process, and answers it or is refused; `read` answers the process that has the name, or nil. One
-/// name for each key.
+/// A checker for name registries, with one name per key. `claim` takes a process, and either returns that process or is
+/// refused. `read` returns the process that holds the name, or nil.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct KeptNames {
-    /// The families of faults that stop a node, and its processes with it.
+    /// The fault families that stop a node and kill its processes.
     pub deadly: &'static [&'static str],
-    /// Where two processes can get one name, and one of them is stopped later: the index at which the quiet period ended.
+    /// The history index at which the quiet period ended. Set this only if two processes can get the same name and the
+    /// system later stops one of them.
     pub settled_from: Option<u64>,
 }
 
-/// A process that has a name, or may have it.
+/// A process that holds a name, or may hold it.
 struct Holder<'h> {
     process: &'h Value,
     claim: Operation<'h>,
-    /// The operation that showed first that it has the name, if one did.
+    /// The first operation that confirmed that this process holds the name, if any.
     confirmed_by: Option<Operation<'h>>,
-    /// Where in the history its node was stopped first, after it may have registered.
+    /// The history position at which the process's node was first stopped after the claim was invoked.
     stopped_at: Option<usize>,
 }
 
@@ -42,7 +47,8 @@ impl Holder<'_> {
     }
 }
 
-/// Who an answered operation shows with the name; a refusal says who had it when somebody looked, which may be a while ago.
+/// Returns the holder that a successful claim or read reported. Refusals are ignored, because the holder that they
+/// report may be out of date.
 fn reported_holder<'h>(operation: &Operation<'h>) -> Option<&'h Value> {
     match operation.outcome() {
         Outcome::Ok(response) if matches!(operation.f(), "claim" | "read") && response.as_refused().is_none() => {
@@ -52,7 +58,7 @@ fn reported_holder<'h>(operation: &Operation<'h>) -> Option<&'h Value> {
     }
 }
 
-/// All that may have got the name of these operations, in the order of their claims.
+/// Returns every process that may have acquired the name in `operations`, in claim order.
 fn possible_holders<'h>(operations: &[Operation<'h>], stops: &BTreeMap<&str, Vec<usize>>) -> Vec<Holder<'h>> {
     let mut confirmations: BTreeMap<&Value, Operation<'h>> = BTreeMap::new();
     for operation in operations {
@@ -78,7 +84,7 @@ fn possible_holders<'h>(operations: &[Operation<'h>], stops: &BTreeMap<&str, Vec
     claims.map(to_holder).collect()
 }
 
-/// An answer that shows another holder, or none, while the one that had the name surely lives.
+/// Finds a response that reports a different holder, or no holder, while the confirmed holder is definitely alive.
 fn find_lost_or_stolen_name(operations: &[Operation<'_>], holders: &[Holder<'_>]) -> Option<Finding> {
     holders.iter().find_map(|holder| {
         let start = operations.partition_point(|operation| operation.invoked_at < holder.claim.invoked_at);
@@ -92,7 +98,8 @@ fn find_lost_or_stolen_name(operations: &[Operation<'_>], holders: &[Holder<'_>]
     })
 }
 
-/// A read after the quiet period that shows a dead process, or none where one must be left.
+/// Finds a read after the quiet period that reports a dead process, or that reports no holder although one must have
+/// survived.
 fn find_final_read_violation(reads: &[Operation<'_>], holders: &[Holder<'_>]) -> Option<Finding> {
     reads.iter().find_map(|read| {
         let process = reported_holder(read)?;

@@ -1,8 +1,14 @@
-//! A job that only one leader at a time may do: no two leaders both act, and what they do builds on what was done before.
+//! Checks a job that only one leader may run at a time. Two leaders must not both act, and each action must build on
+//! the previous actions.
 //!
-//! Every act answers the leader's token, the number that it gave out, and who acted. Tokens and numbers never fall behind
-//! those of an act that was answered before it began (real time, as in linearizability; numbers may have gaps), no number is
-//! given out twice, and a token is one node's. Source: fencing tokens, Kleppmann, "How to do distributed locking", 2016.
+//! Each `act` returns the leader's token, the number that it issued, and the leader's node. The rules are:
+//!
+//! * The token and the number are never lower than those of an action that completed before this action was invoked.
+//!   Numbers may have gaps.
+//! * No number is issued twice.
+//! * Each token belongs to one node.
+//!
+//! The tokens are the fencing tokens of Kleppmann, "How to do distributed locking" (2016).
 
 use std::collections::BTreeMap;
 
@@ -11,11 +17,11 @@ use crate::finding::{Finding, record};
 use crate::history::{Operation, PairingError};
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker: `act` answers `[token number node]`.
+/// A checker for leader election. Each `act` operation returns `[token number node]`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Leader;
 
-/// An answered act.
+/// A successful `act` operation and its response.
 struct Act<'h> {
     operation: Operation<'h>,
     token: i64,
@@ -29,7 +35,8 @@ impl Act<'_> {
     }
 }
 
-/// The answered acts in the order of their invocations, and why the first that means nothing means nothing.
+/// Returns the successful actions in invocation order, and the error message for the first response that could not be
+/// decoded.
 fn parse_acts(history: &History) -> Result<(Vec<Act<'_>>, Option<String>), PairingError> {
     let (mut acts, mut decode_error) = (Vec::new(), None);
     for operation in history.operations()? {
@@ -44,7 +51,8 @@ fn parse_acts(history: &History) -> Result<(Vec<Act<'_>>, Option<String>), Pairi
     Ok((acts, decode_error))
 }
 
-/// The first act that shows less than one that was answered before it began, after that one.
+/// Finds the first action whose `value_of` value is lower than that of an action that completed before it was invoked.
+/// Returns `[earlier, later]`.
 fn find_regression<'a, 'h>(acts: &'a [Act<'h>], value_of: impl Fn(&Act<'h>) -> i64) -> Option<[&'a Act<'h>; 2]> {
     let mut by_completion: Vec<&Act<'_>> = acts.iter().collect();
     crate::sort::by_key(&mut by_completion, |act| act.operation.completed_at);
@@ -60,7 +68,8 @@ fn find_regression<'a, 'h>(acts: &'a [Act<'h>], value_of: impl Fn(&Act<'h>) -> i
     })
 }
 
-/// The first act whose number follows one that was given out with a newer token, after that one: numbers say who built on whom.
+/// Finds the first action that has an older token than the action with the preceding number. The numbers show which
+/// action built on which. Returns the pair in number order.
 fn find_token_inversion<'a, 'h>(acts: &'a [Act<'h>]) -> Option<[&'a Act<'h>; 2]> {
     let mut by_number: Vec<&Act<'_>> = acts.iter().collect();
     crate::sort::by_key(&mut by_number, |act| act.number);
@@ -71,7 +80,8 @@ fn find_token_inversion<'a, 'h>(acts: &'a [Act<'h>]) -> Option<[&'a Act<'h>; 2]>
     })
 }
 
-/// The first act that has the same `key` as an earlier one that it `conflicts` with, after that one.
+/// Finds the first action that has the same `key` as an earlier action and conflicts with it according to `conflicts`.
+/// Returns `[earlier, later]`.
 fn find_conflict<'a, 'h>(
     acts: &'a [Act<'h>],
     key: impl Fn(&Act<'h>) -> i64,
@@ -186,7 +196,8 @@ mod tests {
         assert_eq!(check(&format!("0 invoke act\n0 ok act soon\n{FIRST}[3 7 b]")), "duplicated");
     }
 
-    /// Whether the acts can be put in an order that keeps real time, in which numbers grow and tokens never fall.
+    /// Returns whether the actions have an order that respects real time, in which numbers increase and tokens never
+    /// decrease.
     fn has_valid_order(acts: &[Act<'_>], placed: u32, previous: (i64, i64)) -> bool {
         let is_remaining = |at: &usize| placed >> at & 1 == 0;
         let can_go_next = |at: &usize| {

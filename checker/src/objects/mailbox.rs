@@ -1,10 +1,8 @@
-//! Mailboxes: what one node sends to another arrives in the order in which it was sent, if it arrives; it may come
-//! twice.
+//! Checks per-sender FIFO delivery to mailboxes. Messages may be lost or duplicated, but not reordered.
 //!
-//! Of two messages of one sender to one receiver, the first of which was accepted before the second was sent, the first
-//! comes first in every mailbox that has both. What is not promised is counted, not judged:
-//! [`Mailbox::delivery_stats`]. Source: the
-//! order of PRAM, Lipton and Sandberg 1988, for each pair.
+//! If a sender's first message was acknowledged before its second message to the same receiver was sent, the first must
+//! come first in every mailbox that contains both. This is the PRAM order of Lipton and Sandberg 1988, applied to each
+//! pair of nodes. [`Mailbox::delivery_stats`] counts the anomalies that are allowed.
 
 use std::collections::BTreeMap;
 
@@ -15,23 +13,24 @@ use crate::finding::{Finding, record};
 use crate::history::{Operation, PairingError};
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker: `send` takes a message, each another, at the node that sends; its key is the receiver. `read` answers the list of
-/// `[sender message]` of the mailbox of the node that is asked.
+/// A checker for mailboxes. `send` runs on the sending node and takes a unique message, with the receiver as its key.
+/// `read` returns the contacted node's mailbox as a list of `[sender message]` pairs.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Mailbox;
 
-/// How often what a plain link does not promise did not hold.
+/// Counts of the delivery anomalies that a plain network link is allowed to have.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DeliveryStats {
-    /// Accepted messages that the last reading of their mailbox does not show.
+    /// The number of acknowledged messages that are missing from the last read of their mailbox.
     pub lost: u64,
-    /// Messages that a mailbox's last reading shows more than once.
+    /// The number of messages that appear more than once in the last read of their mailbox.
     pub duplicated: u64,
-    /// Neighbours in a mailbox's last reading that are of different senders, and the later was accepted before the other was sent.
+    /// The number of adjacent pairs in a mailbox's last read that come from different senders and are out of real-time
+    /// order.
     pub crossed: u64,
 }
 
-/// The sends, by receiver and message.
+/// The send operations, indexed by receiver and message.
 type SendIndex<'h> = BTreeMap<(&'h str, &'h Value), Operation<'h>>;
 
 fn index_sends<'h>(operations: &[Operation<'h>]) -> SendIndex<'h> {
@@ -40,12 +39,12 @@ fn index_sends<'h>(operations: &[Operation<'h>]) -> SendIndex<'h> {
     sends.map(|send| ((receiver(send), &send.invocation.value), *send)).collect()
 }
 
-/// Whose mailbox is read.
+/// Returns the node whose mailbox is read.
 fn owner<'h>(read: &Operation<'h>) -> &'h str {
     read.invocation.node.as_deref().unwrap_or_default()
 }
 
-/// The messages that a reading shows, each with its sender; `None` for an answer that is no mailbox.
+/// Parses a read's response into `(sender, message)` pairs. Returns `None` if the response has a different shape.
 fn parse_mailbox(response: &Value) -> Option<Vec<(&str, &Value)>> {
     response
         .as_list()?
@@ -57,7 +56,7 @@ fn parse_mailbox(response: &Value) -> Option<Vec<(&str, &Value)>> {
         .collect()
 }
 
-/// The answered readings, each with its answer.
+/// Returns the successful reads with their responses.
 fn successful_reads<'h>(operations: &[Operation<'h>]) -> Vec<(Operation<'h>, &'h Value)> {
     let with_response = |op: &Operation<'h>| match (op.f(), op.outcome()) {
         ("read", Outcome::Ok(response)) => Some((*op, response)),
@@ -66,14 +65,15 @@ fn successful_reads<'h>(operations: &[Operation<'h>]) -> Vec<(Operation<'h>, &'h
     operations.iter().filter_map(with_response).collect()
 }
 
-/// Whether `first` was accepted before `second` was sent.
+/// Returns whether `first` was acknowledged before `second` was sent.
 fn precedes(first: &Operation<'_>, second: &Operation<'_>) -> bool {
     matches!(first.outcome(), Outcome::Ok(_)) && first.completed_at < Some(second.invoked_at)
 }
 
-/// The first message that comes behind a later one of the same sender, after that one.
+/// Finds the first message that arrived after a later message from the same sender. Returns both sends in arrival
+/// order.
 fn find_reordering<'h>(arrivals: &[Operation<'h>]) -> Option<[Operation<'h>; 2]> {
-    // The latest by its invocation of what came before, for each sender: if any of them is too early, it is.
+    // For each sender, track the most recently invoked send so far. If any message arrived too early, that one did.
     let mut latest: BTreeMap<&str, Operation<'_>> = BTreeMap::new();
     arrivals.iter().find_map(|send| {
         let latest_send = latest.entry(send.invocation.node.as_deref()?).or_insert(*send);
@@ -87,7 +87,7 @@ fn find_reordering<'h>(arrivals: &[Operation<'h>]) -> Option<[Operation<'h>; 2]>
     })
 }
 
-/// What contradicts a reading.
+/// Checks one read for phantom and reordered messages.
 fn check_read<'h>(read: &Operation<'h>, sends: &SendIndex<'h>, entries: &[(&str, &'h Value)]) -> Option<Finding> {
     let (read_index, owner) = (read.index(), owner(read));
     let mut first_arrivals: Vec<Operation<'_>> = Vec::new();
@@ -148,7 +148,8 @@ fn build_finding(name: &str, anomaly: MailboxAnomaly, sends: &[Operation<'_>], r
 }
 
 impl Mailbox {
-    /// How often what is not promised did not hold; an `Err` if the history can't be paired.
+    /// Counts lost, duplicated and cross-sender reordered messages, which are all allowed. Fails if the history's
+    /// events cannot be paired.
     pub fn delivery_stats(&self, history: &History) -> Result<DeliveryStats, PairingError> {
         let operations = history.operations()?;
         let send_index = index_sends(&operations);

@@ -1,14 +1,14 @@
-//! Objects that are judged by rules of their own, without a search for an order of all operations.
+//! Checkers that apply object-specific rules instead of searching for an order of all operations.
 //!
-//! | objects | checkers |
+//! | Objects | Checkers |
 //! |---|---|
-//! | sets | [`set_full`], [`final_set`] |
-//! | queues and logs | [`total_queue`], [`unordered_queue`], [`kafka`], [`mailbox`] |
-//! | counters, numbers that grow | [`counter`], [`pn_counter`], [`growing`], [`growing_map`] |
-//! | predicate reads | [`adya_g2`] |
-//! | locks, leaders, names | [`fencing`], [`leader`], [`single_holder`], [`kept_names`], [`unique`] |
-//! | processes | [`runs_once`] |
-//! | applications | [`auction`], [`presence`], [`word_count`] |
+//! | Sets | [`set_full`], [`final_set`] |
+//! | Queues and logs | [`total_queue`], [`unordered_queue`], [`kafka`], [`mailbox`] |
+//! | Counters and monotonic numbers | [`counter`], [`pn_counter`], [`growing`], [`growing_map`] |
+//! | Predicate reads | [`adya_g2`] |
+//! | Locks, leaders and names | [`fencing`], [`leader`], [`single_holder`], [`kept_names`], [`unique`] |
+//! | Processes | [`runs_once`] |
+//! | Applications | [`auction`], [`presence`], [`word_count`] |
 
 #[doc(hidden)]
 pub mod adya_g2;

@@ -1,8 +1,9 @@
-//! Counters that converge: only the reads after the quiet period are judged, as in Maelstrom's `pn-counter`.
+//! Checks eventually consistent counters. As in Maelstrom's `pn-counter`, only the final reads after the quiet period
+//! are checked.
 //!
-//! Every one of them must show the acknowledged amounts once each, and any choice of the pending ones. Where no index
-//! is given, as by a history that marks its final reads, these are all that began after the last increment completed or,
-//! if still pending, began.
+//! Each final read must equal the sum of all acknowledged amounts plus any subset of the pending amounts. If
+//! `settled_from` is not set, a read is final if it was invoked after the last update completed. For a pending update,
+//! the invocation is used instead of the completion.
 
 use std::collections::BTreeSet;
 
@@ -11,16 +12,16 @@ use crate::history::Operation;
 use crate::objects::counter::{Counter, amount};
 use crate::{Checker, History, Outcome, Verdict};
 
-/// The checker: the operations of [`Counter`].
+/// A checker for eventually consistent counters. It accepts the same operations as [`Counter`].
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PnCounter {
-    /// What the counter held at first.
+    /// The counter's initial value.
     pub initial: i64,
-    /// The index from which on reads are final; found from the history if not given.
+    /// The history index from which reads are final. If `None`, it is inferred from the history.
     pub settled_from: Option<u64>,
 }
 
-/// Where the last increment ends, or begins if nobody knows how it ended.
+/// Returns the position of the last update's completion, or of its invocation if the outcome is unknown.
 fn last_update_position(operations: &[Operation<'_>]) -> Option<usize> {
     let end_position = |operation: &Operation<'_>| match operation.outcome() {
         Outcome::Info => operation.invoked_at,
@@ -49,7 +50,7 @@ impl Checker for PnCounter {
             None => Some(operation.invoked_at) < last_update,
         };
         let reads = || operations.iter().filter(|operation| operation.f() == "read");
-        // an early read may miss anything: it claims nothing
+        // An early read may return any value, so it is dropped.
         let dropped_events: BTreeSet<usize> = reads()
             .filter(|read| is_early(read))
             .flat_map(|read| [Some(read.invoked_at), read.completed_at])

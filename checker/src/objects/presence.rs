@@ -1,7 +1,8 @@
-//! Presence in groups: when all is quiet, every node shows the same members, no dead one stays, and no live one is lost.
+//! Checks group membership. After the quiet period, every node must list the same members, including all live members
+//! and no dead members.
 //!
-//! A member joins at a node, once, and lives there until it leaves or the node is stopped by a fault of the `deadly` families.
-//! Judged are the reads that began after the quiet period; what a node shows before that may be old.
+//! A member joins once, on one node. It stays alive until it leaves or until a fault in the `deadly` families stops
+//! that node. Only reads invoked after the quiet period are checked, because earlier reads may be stale.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,28 +12,28 @@ use crate::history::Operation;
 use crate::registers::monotonic::Monotonic;
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker: `join` and `leave` take a member, and a leave answers whether it was there; `read` answers the list of members.
-/// One group for each key.
+/// A checker for group membership, with one group per key. `join` and `leave` take a member, and `leave` returns
+/// whether the member was present. `read` returns the list of members.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Presence {
-    /// Reads from this index on began after the quiet period.
+    /// The history index at which the quiet period ended. Only reads from this index on are checked.
     pub settled_from: u64,
-    /// The families of faults that stop a node, and its members with it.
+    /// The fault families that stop a node and kill its members.
     pub deadly: &'static [&'static str],
 }
 
-/// What is known of a member.
+/// The expected status of a member after the quiet period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum MemberStatus {
-    /// It must be shown.
+    /// The member must be listed.
     Alive,
-    /// It must not be shown.
+    /// The member must not be listed.
     Gone,
-    /// Nobody knows.
+    /// The member may or may not be listed.
     Unknown,
 }
 
-/// A member: how it joined, and how it left, if it did.
+/// The join and leave operations of one member.
 #[derive(Default)]
 struct Member<'h> {
     join: Option<Operation<'h>>,
@@ -61,7 +62,7 @@ impl<'h> Member<'h> {
         self.join.into_iter().chain(self.leave)
     }
 
-    /// Returns why a member whose fate is `Gone` must not be listed.
+    /// Returns the reason that a member with status `Gone` must not be listed.
     fn departure_reason(&self) -> MemberProblem {
         let Some(join) = self.join.filter(|join| join.outcome() != Outcome::Fail) else {
             return MemberProblem::NeverJoined { attempts: self.operations().map(|op| op.index()).collect() };
@@ -74,7 +75,7 @@ impl<'h> Member<'h> {
     }
 }
 
-/// The members of each group, by their names.
+/// The members of each group, indexed by group key and member name.
 type Groups<'h> = BTreeMap<&'h Value, BTreeMap<&'h Value, Member<'h>>>;
 
 fn collect_groups<'h>(operations: &[Operation<'h>]) -> Result<Groups<'h>, String> {
@@ -99,7 +100,7 @@ fn collect_groups<'h>(operations: &[Operation<'h>]) -> Result<Groups<'h>, String
     Ok(groups)
 }
 
-/// A read that is judged, with the members that it shows.
+/// A read after the quiet period, with the members that it returned.
 struct Read<'h> {
     operation: Operation<'h>,
     members: BTreeSet<&'h Value>,
@@ -220,7 +221,8 @@ mod tests {
     use crate::history::notation::parse_history;
     use crate::{Event, Kind};
 
-    /// The verdict on what is drawn before a read at `b` that shows `members`; a leave that is drawn `ok` was of one who was there.
+    /// Returns the verdict for the history `prefix`, followed by a read on node `b` that returns `members`. Each
+    /// successful leave is treated as having found its member.
     fn check(prefix: &str, members: &str) -> String {
         let mut history = parse_history(&format!("{prefix}\n9@b invoke read g=nil\n9@b ok read g=[{members}]"));
         let is_ok_leave = |event: &&mut Event| event.f.as_ref() == "leave" && event.kind == Kind::Ok;

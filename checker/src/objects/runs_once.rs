@@ -1,7 +1,9 @@
-//! Processes that run once: when all is quiet, each runs at one node, and everybody knows at which.
+//! Checks singleton processes. After the quiet period, each process must run on exactly one node, and all nodes must
+//! agree on its location.
 //!
-//! A cluster that starts the processes of a node elsewhere when it no longer hears of it runs some of them twice during a cut. That is no
-//! mistake; if it goes on after the heal, it is. Judged are the answers that were asked for after the quiet period.
+//! A cluster that restarts the processes of an unreachable node elsewhere runs some of them twice during a partition.
+//! That is only a violation if it continues after the partition heals, so only lookups invoked after the quiet period
+//! are checked.
 
 use std::collections::BTreeMap;
 
@@ -10,15 +12,17 @@ use crate::finding::{Finding, record};
 use crate::history::Operation;
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker: `start` starts a process, and `where` answers the list of the nodes that run it. One process for each key.
+/// A checker for singleton processes, with one process per key. `start` starts the process, and `where` returns the
+/// list of nodes that run it.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct RunsOnce {
-    /// Answers from this index on were asked for after the quiet period.
+    /// The history index at which the quiet period ended. Only lookups from this index on are checked.
     pub settled_from: u64,
 }
 
 impl RunsOnce {
-    /// Why an answer can't be: the anomaly, what is wrong, and the operation that it contradicts, if it is one.
+    /// Checks one lookup. For a violation, returns the anomaly's name, its details, and the index of the conflicting
+    /// operation, if any.
     fn check_lookup<'h>(
         lookup: u64,
         nodes: &[Value],
@@ -111,7 +115,7 @@ mod tests {
 
     const STARTED: &str = "0 invoke start c=nil\n0 ok start c=nil\n";
 
-    /// The verdict on a process that was started, and then shown at each of these lists of nodes.
+    /// Returns the verdict for the history `prefix`, followed by one lookup for each node list in `node_lists`.
     fn check(prefix: &str, node_lists: &[&str]) -> String {
         let lookup = |nodes: &&str| format!("1 invoke where c=nil\n1 ok where c=[{nodes}]\n");
         anomalies(

@@ -1,8 +1,8 @@
-//! Sets that only grow: what became of each element, after Jepsen's `set-full`, without its holes.
+//! Tracks the outcome of each element of a grow-only set, like Jepsen's `set-full` checker.
 //!
-//! An element is *known* from the moment its add was acknowledged or a read showed it. Known and missing from the last
-//! read that began later is *lost*; missing in between is *stale*. Duplicated, phantom and failed-but-visible elements,
-//! which Jepsen's checker lets pass, are contradictions here.
+//! An element is *known* once its add is acknowledged or a read returns it. A known element is *lost* if it is missing
+//! from the last read invoked after that point, and *stale* if it is missing only from earlier reads. Unlike Jepsen's
+//! checker, this checker also rejects duplicated, phantom and failed-but-visible elements.
 
 mod facts;
 
@@ -20,106 +20,108 @@ use crate::{Cause, Checker, CompactHistory, Event, Evidence, History, Outcome, V
 pub use crate::compat::in_objects_set_full::*;
 use facts::{ElementStats, NONE, SetState};
 
-/// At most so many contradictions of one kind are reported in full; the rest are counted.
+/// The maximum number of violations of each kind that are reported in full. The rest are only counted.
 const MAX_REPORTS_PER_ANOMALY: usize = 4;
 
-/// The checker: `add` takes an element, `read` answers the list of all; one set for each key.
+/// A checker for grow-only sets, with one set per key. `add` takes an element, and `read` returns the list of all
+/// elements.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SetFull {
-    /// Whether recency is claimed, so that a stale element is a contradiction.
+    /// Whether the system claims linearizability, which makes a stale element a violation.
     pub linearizable: bool,
-    /// Reads from this index on began after the quiet period: each of them must show every known element.
+    /// The history index at which the quiet period ended. Each read from this index on must contain every known
+    /// element.
     pub settled_from: Option<u64>,
 }
 
-/// How many elements met which fate.
+/// The number of elements with each outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counts {
-    /// Distinct elements that somebody tried to add.
+    /// Distinct elements with at least one add.
     pub attempted: u64,
-    /// Of those, with an acknowledged add.
+    /// Attempted elements with an acknowledged add.
     pub acknowledged: u64,
-    /// Of those, whose adds all failed.
+    /// Attempted elements whose adds all failed.
     pub failed: u64,
-    /// Of those, neither acknowledged nor surely failed.
+    /// Attempted elements that were neither acknowledged nor definitely failed.
     pub indeterminate: u64,
-    /// There in the last read that could show it.
+    /// Elements that were present in the last read that could have contained them.
     pub stable: u64,
-    /// Known, and missing from then on.
+    /// Elements that were known but later went missing.
     pub lost: u64,
-    /// Neither failed nor decided by any read.
+    /// Elements that did not fail and whose outcome no read determined.
     pub never_read: u64,
-    /// Stable at last, but missing from a read that began after they were known.
+    /// Stable elements that were missing from a read invoked after they became known.
     pub stale: u64,
-    /// More than once in one read.
+    /// Elements that appeared more than once in a single read.
     pub duplicated: u64,
-    /// Read though nobody had tried to add them.
+    /// Elements that were read before any add of them was invoked.
     pub phantom: u64,
-    /// Read though every add of them failed.
+    /// Elements that were read although all of their adds failed.
     pub failed_but_visible: u64,
-    /// Indeterminate, and seen: no contradiction.
+    /// Indeterminate elements that a read returned. This is not a violation.
     pub recovered: u64,
 }
 
-/// What became of an element.
+/// The final outcome of an element.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ElementOutcome {
-    /// There in the last read that could show it.
+    /// The element was present in the last read that could have contained it.
     Stable,
-    /// Known, and missing from then on.
+    /// The element was known but later went missing.
     Lost,
-    /// No read decides.
+    /// No read determines the outcome.
     NeverRead,
-    /// Every add failed and no read shows it.
+    /// Every add failed, and no read returned the element.
     Failed,
-    /// Every add failed and a read shows it.
+    /// Every add failed, but a read returned the element.
     FailedButVisible,
-    /// A read shows it before anybody tried to add it.
+    /// A read returned the element before any add of it was invoked.
     Phantom,
 }
 
-/// One element's story; operations are named by the index of their invocation.
+/// The history of one element. Operations are identified by the index of their invocation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Element {
-    /// The set it belongs to, as a person reads it; empty for the only one.
+    /// The key of the element's set, formatted for display. It is empty if the history has no keys.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub key: String,
-    /// The element, as a person reads it.
+    /// The element, formatted for display.
     pub element: String,
-    /// Its first add.
+    /// The first add of the element.
     pub added: Option<u64>,
-    /// The operation that made it known: an acknowledged add, or the first read that shows it.
+    /// The operation that made the element known: an acknowledged add, or the first read that returned it.
     pub known: Option<u64>,
-    /// The last read that shows it.
+    /// The last read that returned the element.
     pub last_present: Option<u64>,
-    /// The last read that doesn't.
+    /// The last read that did not return the element.
     pub last_absent: Option<u64>,
-    /// What became of it.
+    /// The element's final outcome.
     pub fate: ElementOutcome,
-    /// If it was stale: from the time it was known to the beginning of the last read that missed it.
+    /// For a stale element, the time from when it became known to the invocation of the last read that missed it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stale_for: Option<Duration>,
-    /// A read that shows it more than once.
+    /// A read that returned the element more than once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub duplicated_in: Option<u64>,
-    /// Whether it was seen though nobody knows how its add ended.
+    /// Whether a read returned the element although the outcome of its add is unknown.
     pub recovered: bool,
 }
 
-/// All elements, in the order of keys and elements.
+/// The outcomes of all elements.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
-    /// The totals.
+    /// The number of elements with each outcome.
     pub counts: Counts,
-    /// One by one.
+    /// The details of each element, sorted by key and element.
     pub elements: Vec<Element>,
-    /// Answers to reads that are no lists: nothing can be said of them.
+    /// The indices of reads that could not be checked because their responses were not lists.
     pub unreadable: Vec<u64>,
 }
 
 impl SetFull {
-    /// What became of every element; an `Err` if the history can't be paired.
+    /// Returns the outcome of every element. Fails if the history's events cannot be paired.
     pub fn report(&self, history: &History) -> Result<Report, PairingError> {
         self.report_on(history)
     }
@@ -154,7 +156,7 @@ impl SetFull {
         Ok(report)
     }
 
-    /// One element's story. Reads are in the order of their invocations, so that of those that miss it only the last can tell.
+    /// Summarizes one element. `reads` is in invocation order, so only the last read that missed the element matters.
     fn summarize_element(
         &self,
         (key, element): (&Value, &Value),
@@ -213,7 +215,7 @@ impl SetFull {
     }
 }
 
-/// The sets by their keys, with all that was added.
+/// Returns one set per key, with all adds recorded.
 fn collect_adds(events: &impl Events, spans: &[Span]) -> BTreeMap<Value, SetState> {
     let (mut sets, mut event_buffer, mut scratch) =
         (BTreeMap::new(), Event::placeholder(), OperationScratch::default());
@@ -295,7 +297,7 @@ impl Element {
         Finding::new(Box::new(SetAnomaly { element: self.element.clone(), read, problem }), evidence)
     }
 
-    /// The contradictions in this element's story.
+    /// Returns the violations that involve this element.
     fn violations(&self, linearizable: bool) -> Vec<Finding> {
         let missing_finding = |name, reappears| {
             let (add, known) = (self.added?, self.known?);
@@ -323,7 +325,7 @@ impl Element {
 }
 
 impl Report {
-    /// What the claim is worth in view of these fates.
+    /// Returns the verdict for these outcomes. If `linearizable` is set, stale elements are violations.
     pub fn verdict(&self, linearizable: bool) -> Verdict {
         self.verdict_with_findings(SetFull { linearizable, settled_from: None }, &mut Vec::new())
     }

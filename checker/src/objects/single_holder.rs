@@ -1,8 +1,10 @@
-//! One holder a name: no two processes are surely seen with a name at one time, and none after it has died.
+//! Checks that a name has at most one holder at a time, and that a dead process is never reported as the holder.
 //!
-//! A process holds a name without a break, from when it gets it until it loses it or dies, and never again: so whoever is seen
-//! with it twice had it all the time between. Sound, and complete for what reads and registrations can show of two holders
-//! at one time: some order of the holders explains all that was seen unless two of them must each come before the other.
+//! A process holds a name for one continuous interval and never regains it. A process that is observed twice therefore
+//! held the name throughout the time in between.
+//!
+//! The check is sound, and it finds every overlap that reads and claims can reveal. Some order of the holders explains
+//! all observations unless two holders must each precede the other.
 
 use std::collections::BTreeMap;
 
@@ -12,18 +14,18 @@ use crate::history::Operation;
 use crate::registers::monotonic::Monotonic;
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker: `claim` takes a process, and answers it or is refused; `read` answers the process that has the name, or nil. One
-/// name for each key; a process registers once, at the node where it lives.
+/// A checker for name registries, with one name per key. `claim` takes a process, and either returns that process or is
+/// refused. `read` returns the process that holds the name, or nil. Each process registers once, on its own node.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SingleHolder {
-    /// The families of faults that stop a node, and its processes with it.
+    /// The fault families that stop a node and kill its processes.
     pub deadly: &'static [&'static str],
 }
 
-/// The moments at which a process surely had the name, in the order of their beginnings.
+/// For each process, the operations that reported it as the holder, in invocation order.
 type Observations<'h> = BTreeMap<&'h Value, Vec<Operation<'h>>>;
 
-/// What was seen of each name. A refusal says who had it when somebody looked, which may be a while ago.
+/// Returns the observations of each name. Refusals are ignored, because the holder that they report may be out of date.
 fn collect_observations<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value, Observations<'h>> {
     let mut names: BTreeMap<&Value, Observations<'_>> = BTreeMap::new();
     for operation in operations {
@@ -35,8 +37,9 @@ fn collect_observations<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value,
     names
 }
 
-/// The time in which a holder surely had a name: all between its sight that ended first and the one that began last; if these
-/// overlap, it need not be seen at more than one moment, between them.
+/// The interval during which a process definitely held a name. It runs from the observation that completed first to the
+/// observation that was invoked last. If those two overlap, a single instant within the overlap explains all
+/// observations.
 #[derive(Clone, Copy)]
 struct HoldInterval<'a, 'h> {
     holder: &'h Value,
@@ -50,19 +53,19 @@ impl<'a, 'h> HoldInterval<'a, 'h> {
         Some(HoldInterval { holder, first, last: observations.last()? })
     }
 
-    /// Whether it had the name before the other surely was through with it.
+    /// Returns whether this process definitely acquired the name before `other` released it.
     fn began_before(&self, other: &HoldInterval<'_, '_>) -> bool {
         self.first.completed_at < Some(other.last.invoked_at)
     }
 }
 
-/// Two that had a name at one time: each began before the other was through, so neither can have had it before the other
-/// (zones of a register whose values are written once, Gibbons & Korach 1997).
+/// Finds two processes that held a name at the same time. Each acquired the name before the other released it, so
+/// neither can come first. This is the zone check for registers with unique values (Gibbons & Korach 1997).
 fn find_overlapping_holders<'a, 'h>(observations: &'a Observations<'h>) -> Option<[HoldInterval<'a, 'h>; 2]> {
     let mut intervals: Vec<HoldInterval<'_, '_>> =
         observations.iter().filter_map(|(holder, observations)| HoldInterval::new(holder, observations)).collect();
     crate::sort::by_key(&mut intervals, |interval| interval.first.completed_at);
-    // of the holders up to each, the one that was seen last
+    // For each prefix of the holders, record the holder that was observed last.
     let mut latest: Vec<HoldInterval<'_, '_>> = Vec::with_capacity(intervals.len());
     for interval in &intervals {
         let is_later = |latest: &&HoldInterval<'_, '_>| latest.last.invoked_at >= interval.last.invoked_at;
@@ -100,7 +103,8 @@ fn two_holders_finding(name: &Value, [a, b]: [HoldInterval<'_, '_>; 2]) -> Findi
     Finding::new(Box::new(NameAnomaly::TwoHolders([a, b].map(tenure))), evidence)
 }
 
-/// A read that shows a process whose node was stopped after it had the name, and before the read began.
+/// Finds a read that returned a process whose node had been stopped after the process held the name and before the read
+/// was invoked.
 fn find_dead_holder(
     home_nodes: &BTreeMap<(&Value, &Value), &str>,
     stops: &BTreeMap<&str, Vec<usize>>,

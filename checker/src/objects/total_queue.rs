@@ -1,11 +1,14 @@
-//! Queues as multisets, after Jepsen's `total-queue`: what went in comes out once, once everything was drained.
+//! Checks a queue as a multiset, like Jepsen's `total-queue` checker. Once the queue is drained, every enqueued value
+//! must have been dequeued exactly once.
 //!
-//! Lost: acknowledged and never dequeued. Unexpected: dequeued, never enqueued (or only by enqueues that failed).
-//! Duplicated: dequeued more often than anybody tried to enqueue it. Recovered: dequeued though nobody knows how its
-//! enqueue ended; no contradiction.
+//! * *Lost*: acknowledged but never dequeued.
+//! * *Unexpected*: dequeued, but never enqueued or only by failed enqueues.
+//! * *Duplicated*: dequeued more often than it may have been enqueued.
+//! * *Recovered*: dequeued although the outcome of its enqueue is unknown. This is not a violation.
 //!
-//! Stricter than Jepsen's in two points: what comes out twice, or though its enqueue failed, is a contradiction. Laxer in
-//! one: what an unanswered dequeue or drain may have taken is not lost but unknown.
+//! This checker is stricter than Jepsen's in two ways: it rejects duplicates, and values whose enqueue failed. It is
+//! more lenient in one way: a value that an indeterminate dequeue or drain may have removed is reported as unknown
+//! instead of lost.
 
 use std::collections::BTreeMap;
 
@@ -16,29 +19,31 @@ use crate::finding::{Finding, record};
 use crate::history::{Operation, PairingError};
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker: `enqueue` takes a value, `dequeue` answers one, `drain` answers the list of all that was left.
+/// A checker for queues. `enqueue` takes a value, `dequeue` returns a value, and `drain` returns the list of all
+/// remaining values.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TotalQueue;
 
-/// How many values met which fate, each as often as it occurs.
+/// The number of values with each outcome. Repeated values are counted once per occurrence.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counts {
-    /// Enqueues tried.
+    /// The number of attempted enqueues.
     pub attempted: u64,
-    /// Enqueues acknowledged.
+    /// The number of acknowledged enqueues.
     pub acknowledged: u64,
-    /// Dequeues that answered, with each drained value.
+    /// The number of values returned by dequeues and drains.
     pub dequeued: u64,
-    /// Acknowledged and never dequeued.
+    /// The number of values that were acknowledged but never dequeued.
     pub lost: u64,
-    /// Dequeued and never enqueued.
+    /// The number of values that were dequeued but never enqueued.
     pub unexpected: u64,
-    /// Dequeued more often than enqueued.
+    /// The number of dequeues in excess of a value's enqueues.
     pub duplicated: u64,
-    /// Dequeued and not acknowledged.
+    /// The number of values that were dequeued although their enqueue was not acknowledged.
     pub recovered: u64,
 }
 
+/// The enqueues of one value, grouped by outcome, and the operations that dequeued it.
 #[derive(Default)]
 struct ValueHistory<'h> {
     acknowledged: Vec<u64>,
@@ -63,16 +68,16 @@ impl ValueHistory<'_> {
 
 type ValueHistories<'h> = BTreeMap<(&'h Value, &'h Value), ValueHistory<'h>>;
 
-/// Takings of one queue of which nobody knows what they took.
+/// The removals from one queue whose outcome is unknown.
 #[derive(Clone, Copy, Default)]
 struct PendingRemovals {
     dequeues: usize,
     drains: usize,
-    /// The last drain that did get a response.
+    /// The last drain that completed successfully.
     last_drain: Option<u64>,
 }
 
-/// The stories of all values, and the unanswered takings of each queue.
+/// Returns the history of each value and the pending removals of each queue.
 fn collect_value_histories(
     history: &History,
 ) -> Result<(ValueHistories<'_>, BTreeMap<&Value, PendingRemovals>), PairingError> {
@@ -107,7 +112,7 @@ fn collect_value_histories(
 }
 
 impl TotalQueue {
-    /// How many values met which fate; an `Err` if the history can't be paired.
+    /// Returns the number of values with each outcome. Fails if the history's events cannot be paired.
     pub fn counts(&self, history: &History) -> Result<Counts, PairingError> {
         let mut counts = Counts::default();
         for value_history in collect_value_histories(history)?.0.values() {
@@ -183,7 +188,7 @@ impl Checker for TotalQueue {
         {
             return Verdict::vacuous("nothing was enqueued or dequeued");
         }
-        // what an unanswered dequeue took is gone: each excuses one missing value, an unanswered drain all of them
+        // Each indeterminate dequeue can explain one missing value. An indeterminate drain can explain all of them.
         let mut missing: BTreeMap<&Value, usize> = BTreeMap::new();
         for ((key, _), value_history) in &histories {
             *missing.entry(key).or_default() += value_history.lost();

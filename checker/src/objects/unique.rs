@@ -1,10 +1,10 @@
-//! Unique identifiers: no value is handed out twice.
+//! Checks that generated identifiers are unique.
 
 use std::collections::BTreeMap;
 
 use crate::{Checker, Evidence, History, Kind, Value, Verdict};
 
-/// The checker: `generate` answers a value, once for each key.
+/// A checker for ID generators. `generate` returns a value, which must be unique within its key.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Unique;
 

@@ -1,13 +1,14 @@
-//! The naive queue: every dequeued value must be explained by an enqueue that began earlier, after Jepsen's `queue`.
+//! A simple queue check, like Jepsen's `queue` checker. Every dequeued value needs a matching enqueue that was invoked
+//! before the dequeue completed.
 //!
-//! It assumes that every enqueue not known to have failed took effect, and that only acknowledged dequeues did. It reads
-//! events, not operations, so that fragments of histories can be judged too.
+//! The checker assumes that every enqueue took effect unless it failed, and that only acknowledged dequeues took
+//! effect. It processes events instead of paired operations, so it also works on history fragments.
 
 use std::collections::BTreeMap;
 
 use crate::{Actor, Checker, Evidence, History, Kind, Value, Verdict};
 
-/// The checker: `enqueue` takes a value, `dequeue` answers one.
+/// A checker for unordered queues. `enqueue` takes a value, and `dequeue` returns a value.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct UnorderedQueue;
 
@@ -18,7 +19,7 @@ impl Checker for UnorderedQueue {
 
     fn check(&self, history: &History) -> Verdict {
         let mut queued: BTreeMap<(&Value, &Value), i64> = BTreeMap::new();
-        // the value and index of each process's open invocation
+        // The value and index of each process's in-flight invocation.
         let mut in_flight: BTreeMap<&Actor, (&Value, u64)> = BTreeMap::new();
         let mut any_dequeued = false;
         for event in history.events.iter().filter(|event| matches!(event.process, Actor::Process(_))) {
@@ -29,7 +30,7 @@ impl Checker for UnorderedQueue {
                 in_flight.remove(&event.process)
             };
             match (&*event.f, event.kind, invocation) {
-                // an acknowledgement without its invocation is as good as both
+                // An acknowledgment without an invocation also counts as an enqueue.
                 ("enqueue", Kind::Invoke, _) | ("enqueue", Kind::Ok, None) => {
                     *queued.entry((&event.key, &event.value)).or_default() += 1;
                 }

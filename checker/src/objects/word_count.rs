@@ -1,4 +1,5 @@
-//! Word counts: a job's result is a function of its text, however often its parts were done, and what was accepted is not lost.
+//! Checks word-count jobs. A job's result must depend only on its text, even if parts of the job were retried. An
+//! accepted job must not be lost.
 
 use std::collections::BTreeMap;
 
@@ -7,12 +8,12 @@ use crate::finding::{Finding, record};
 use crate::history::Operation;
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker: `submit` takes a text, `read` answers a map from words to their counts, or nil if there is no such job. One job
-/// for each key.
+/// A checker for word-count jobs, with one job per key. `submit` takes a text. `read` returns a map from words to
+/// counts, or nil if the job does not exist.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct WordCount;
 
-/// How often each word occurs.
+/// The number of occurrences of each word.
 type Counts<'h> = BTreeMap<&'h str, i64>;
 
 fn count_words(text: &str) -> Counts<'_> {
@@ -22,7 +23,8 @@ fn count_words(text: &str) -> Counts<'_> {
     })
 }
 
-/// The counts that an answer shows; an `Err` for what is none.
+/// Parses the counts in a read's response. Returns `Ok(None)` for nil, and an error for anything that is not a map of
+/// counts.
 fn parse_counts(response: &Value) -> Result<Option<Counts<'_>>, String> {
     match response {
         Value::Nil => Ok(None),
@@ -35,7 +37,7 @@ fn parse_counts(response: &Value) -> Result<Option<Counts<'_>>, String> {
     }
 }
 
-/// The first word whose count is wrong: how often it occurs, and how often it was counted.
+/// Finds the first word with a wrong count. Returns `(word, expected, counted)`.
 fn find_miscount<'h>(expected: &Counts<'h>, counted: &Counts<'h>) -> Option<(&'h str, i64, i64)> {
     let count_of = |counts: &Counts<'h>, word: &str| counts.get(word).copied().unwrap_or(0);
     let words = expected.keys().chain(counted.keys());
@@ -44,7 +46,8 @@ fn find_miscount<'h>(expected: &Counts<'h>, counted: &Counts<'h>) -> Option<(&'h
         .find(|(_, expected, counted)| expected != counted)
 }
 
-/// What contradicts a read: the anomaly, and why. `earlier_read` is a read that showed the job before.
+/// Checks one read, and returns the anomaly's name and details if it is invalid. `earlier_read` is an earlier read that
+/// found the job.
 fn check_read(
     submit: Option<&Operation<'_>>,
     earlier_read: Option<&Operation<'_>>,
@@ -52,7 +55,7 @@ fn check_read(
     counted: Option<&Counts<'_>>,
 ) -> Option<(&'static str, WordCountAnomaly)> {
     let read_index = read.index();
-    // A job that failed, or was asked for only after the answer, was never there.
+    // The job did not exist if its submission failed or was invoked after the read completed.
     let submit =
         submit.filter(|submit| submit.outcome() != Outcome::Fail && Some(submit.invoked_at) < read.completed_at);
     match (submit, counted) {
@@ -155,7 +158,7 @@ mod tests {
     use crate::history::notation::parse_history;
     use crate::{Event, Kind};
 
-    /// A drawn history, in which the job `x` has the text `a b a`.
+    /// Returns the verdict for a handwritten history in which job `x` has the text `a b a`.
     fn check(lines: &str) -> String {
         let mut history = parse_history(lines);
         let is_submit = |event: &&mut Event| event.f.as_ref() == "submit" && event.kind == Kind::Invoke;

@@ -1,4 +1,5 @@
-//! Operations on registers as what they observed and what they wrote, for the models that order whole histories.
+//! Describes register operations by the values that they observed and wrote. The models that order whole histories use
+//! this form.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,28 +8,30 @@ use crate::models::register::{CLEAR, Register, RegisterOp, RegisterRet, Register
 use crate::models::{Model, NilReads, Specification, Undecodable};
 use crate::{Cause, History, Operation, Outcome, Value, Verdict};
 
-/// One operation on one register, as [`RegisterSpec`] reads it: a refusal shows the present value, a claim that there was
-/// none.
+/// One operation on one register, as decoded by [`RegisterSpec`]. A refusal observes the current value, and a
+/// successful claim observes an empty register.
 #[derive(Clone, Debug)]
 pub(crate) struct Access<'h> {
     pub(crate) index: u64,
     pub(crate) process: u64,
-    /// Which incarnation of a process did it, by number. An operation without an answer may take effect at any later time,
-    /// and so ends an incarnation: a process that goes on after it, as those of imported histories do, is judged as another.
+    /// The ID of the process incarnation that performed the operation.
+    ///
+    /// An operation without a response may take effect at any later time, so it ends the incarnation. If the process
+    /// continues, as it can in imported histories, it is treated as a new process.
     pub(crate) incarnation: usize,
     pub(crate) key: &'h Value,
-    /// The node that was asked, where known.
+    /// The node that received the request, if known.
     pub(crate) node: Option<&'h str>,
-    /// The index of its completion.
+    /// The history index of the completion.
     pub(crate) completion_index: Option<u64>,
     op: RegisterOp,
-    /// Without an answer it may not have taken effect.
+    /// The response. If it is `None`, the operation may not have taken effect.
     ret: Option<RegisterRet>,
-    /// Whether it is a creation that surely found nothing, and not its own value.
+    /// Whether this is a create that definitely found the register empty, as opposed to holding the same value.
     found_empty: bool,
 }
 
-/// Why a history is not one of registers.
+/// The reason that a history cannot be decoded as register operations.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum HistoryError {
     #[error(transparent)]
@@ -43,15 +46,15 @@ impl From<HistoryError> for Verdict {
     }
 }
 
-/// What an allocation costs besides its bytes.
+/// The bookkeeping overhead of one heap allocation, in bytes.
 pub(crate) const ALLOCATION_BYTES: usize = 24;
 
-/// Bytes that the accesses of a history take, with the operations that they are read from.
+/// Returns the bytes needed for a history's accesses and for the operations that they are decoded from.
 pub(crate) fn memory_bytes(history: &History) -> usize {
     history.events.len() / 2 * (size_of::<Operation<'_>>() + 2 * size_of::<Access<'_>>())
 }
 
-/// The accesses of a history in the order of their invocations. What failed, and reads that show nothing, are left out.
+/// Returns the accesses of a history in invocation order. Failed operations and reads without a result are omitted.
 pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Result<Vec<Access<'h>>, HistoryError> {
     let mut specification = RegisterSpec::new(initial.clone());
     let mut accesses = Vec::new();
@@ -89,17 +92,17 @@ pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Resu
     Ok(accesses)
 }
 
-/// Why it is not known which write each read shows.
+/// The reason that reads could not be matched to the writes that they observed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum SourceError {
-    /// The history does not show it, and why.
+    /// The history does not contain enough information. Holds an explanation.
     Undecided(String),
-    /// No order explains this access: the pattern's name, and where it is.
+    /// No order can explain an access. Holds the name of the bad pattern and the position of the access.
     BadPattern(&'static str, usize),
 }
 
-/// What [`find_source_writes`] can trace: without the writes that had no answer and that nobody saw, for they need
-/// never take effect.
+/// Prepares accesses for [`find_source_writes`]. Drops the pending writes that were never observed, because they need
+/// not have taken effect.
 pub(crate) fn drop_unobserved_writes(mut accesses: Vec<Access<'_>>) -> Vec<Access<'_>> {
     let observed_values: BTreeSet<(&Value, &Value)> =
         accesses.iter().filter_map(|access| Some((access.key, access.observed()?))).collect();
@@ -113,7 +116,8 @@ pub(crate) fn drop_unobserved_writes(mut accesses: Vec<Access<'_>>) -> Vec<Acces
     accesses
 }
 
-/// Which accesses create what nobody else writes, not even without an answer: what they found was not that.
+/// Returns one flag per access, which is true for a create whose value no other access writes, not even a pending one.
+/// Such a create cannot have found its own value.
 fn find_unique_creates(accesses: &[Access<'_>]) -> Vec<bool> {
     let mut writes: BTreeMap<(&Value, &Value), usize> = BTreeMap::new();
     for access in accesses {
@@ -126,7 +130,8 @@ fn find_unique_creates(accesses: &[Access<'_>]) -> Vec<bool> {
     accesses.iter().map(|access| matches!(access.op, RegisterOp::Create(_)) && is_only_writer(access)).collect()
 }
 
-/// The write that each access shows; `None` for the initial value and for what shows nothing.
+/// Returns the position of the write that each access observed. An entry is `None` if the access observed the initial
+/// value or nothing.
 pub(crate) fn find_source_writes(accesses: &[Access<'_>], initial: &Value) -> Result<Vec<Option<usize>>, SourceError> {
     let mut writers: BTreeMap<(&Value, &Value), usize> = BTreeMap::new();
     for (position, access) in accesses.iter().enumerate() {
@@ -157,7 +162,7 @@ pub(crate) fn find_source_writes(accesses: &[Access<'_>], initial: &Value) -> Re
     accesses.iter().enumerate().map(source_of).collect()
 }
 
-/// Why an access that [`find_source_writes`] found bad can't be, in words.
+/// Describes why [`find_source_writes`] rejected an access.
 pub(crate) fn describe_bad_pattern(pattern: &str, access: &Access<'_>) -> String {
     if pattern == "BogusRefusal" {
         format!("#{} was refused although the current value was the one that it expected", access.index)
@@ -173,12 +178,12 @@ impl Access<'_> {
         self.ret.is_none()
     }
 
-    /// Whether it asks for the value and for nothing else.
+    /// Returns whether the access is a plain read.
     pub(crate) fn is_read(&self) -> bool {
         self.op == RegisterOp::Read
     }
 
-    /// The value that it surely saw.
+    /// Returns the value that the access definitely observed.
     pub(crate) fn observed(&self) -> Option<&Value> {
         match (&self.op, self.ret.as_ref()?) {
             (_, RegisterRet::Value(current) | RegisterRet::Refused(current)) => Some(current),
@@ -189,7 +194,7 @@ impl Access<'_> {
         }
     }
 
-    /// The value that it left, if it took effect.
+    /// Returns the value that the access writes if it takes effect.
     pub(crate) fn written_value(&self) -> Option<&Value> {
         match (&self.op, &self.ret) {
             (RegisterOp::Read, _) | (_, Some(RegisterRet::Refused(_))) => None,
@@ -201,12 +206,12 @@ impl Access<'_> {
         }
     }
 
-    /// Whether it can take effect, and be answered as it was, while the register holds `current`.
+    /// Returns whether the access and its response are legal while the register holds `current`.
     pub(crate) fn is_legal_in(&self, current: &Value) -> bool {
         Register(current.clone()).step(&self.op, self.ret.as_ref()).is_some()
     }
 
-    /// Whether its answer contradicts itself: refused because of the very value that it expected.
+    /// Returns whether the access was refused although the register held the value that it expected.
     pub(crate) fn is_bogus_refusal(&self) -> bool {
         match (&self.op, &self.ret) {
             (RegisterOp::Cas(old, _), Some(RegisterRet::Refused(current))) => old == current,
@@ -215,8 +220,8 @@ impl Access<'_> {
         }
     }
 
-    /// Whether what it saw and what it wrote is all that there is to it; a deletion, and a creation
-    /// that may have found its own value, also saw something that these can't tell.
+    /// Returns whether the observed and written values fully describe the access. That is not true of a delete, or of a
+    /// create that may have found its own value. Both constrain the previous value without identifying it.
     pub(crate) fn is_plain(&self) -> bool {
         match (&self.op, &self.ret) {
             (_, Some(RegisterRet::Refused(_))) => true,
@@ -225,7 +230,7 @@ impl Access<'_> {
         }
     }
 
-    /// What it did, in the words of evidence.
+    /// Describes the access for use in evidence.
     pub(crate) fn describe(&self) -> String {
         let key_suffix = if self.key.is_nil() { String::new() } else { format!(" on key {}", self.key) };
         let action = RegisterSpec::new(Value::Nil).say(&self.op, self.ret.as_ref());
@@ -238,7 +243,7 @@ mod tests {
     use super::*;
     use crate::history::notation::parse_history;
 
-    /// What the operation saw and wrote.
+    /// Formats the observed and written values of each access in `line`.
     fn summarize(line: &str, initial: &Value) -> String {
         let (history, placeholder) = (parse_history(line), "-".to_owned());
         let accesses = decode_accesses(&history, initial).unwrap();

@@ -1,9 +1,12 @@
-//! Causal memory by bad patterns, for writes of distinct values (Bouajjani, Enea, Guerraoui, Hamza, POPL 2017).
+//! Checks causal consistency and causal memory by searching for bad patterns (Bouajjani, Enea, Guerraoui, Hamza, POPL
+//! 2017). All written values must be distinct.
 //!
-//! A history is causally consistent (CC) iff it shows none of `ThinAirRead`, `CyclicCO`, `WriteCOInitRead` and `WriteCORead`, and
-//! causal memory (CM) iff it shows no `WriteHBInitRead` or `CyclicHB` either: one order of writes explains all reads of a process.
-//! That order contains what happened before, and so its clocks are those of [`past`](super::past), which grow as each read shows
-//! which writes came before the one that it saw.
+//! A history is causally consistent (CC) if and only if it contains none of `ThinAirRead`, `CyclicCO`,
+//! `WriteCOInitRead` and `WriteCORead`. It satisfies causal memory (CM) if and only if it also contains neither
+//! `WriteHBInitRead` nor `CyclicHB`. Under CM, a single order of writes explains all reads of a process.
+//!
+//! That order extends happens-before, so the check starts from the vector clocks of [`past`](super::past). The clocks
+//! advance as each read reveals which writes preceded the write that it observed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,16 +17,16 @@ use crate::registers::past::{
 use crate::txn::graph::Graph;
 use crate::{Cause, Checker, History, Value, Verdict};
 
-/// The checker, for registers of any number of keys, judged together.
+/// A checker for causal consistency of registers. All keys are checked together.
 #[derive(Clone, Debug)]
 pub struct Causal {
-    /// What every key holds at first.
+    /// The initial value of every key.
     pub initial: Value,
-    /// Whether causal memory (CM) is claimed, not only causal consistency (CC).
+    /// Whether to check causal memory (CM) in addition to causal consistency (CC).
     pub memory: bool,
-    /// As many operations are judged.
+    /// The maximum number of operations to check. A longer history gets an unknown verdict.
     pub operations: usize,
-    /// How much time and memory that may take.
+    /// The time and memory limits for the check.
     pub limits: Limits,
 }
 
@@ -33,16 +36,16 @@ impl Default for Causal {
     }
 }
 
-/// The order of writes that one process has to assume.
+/// The order of writes that one process's reads imply.
 struct ProcessView<'o, 'a, 'h> {
     order: &'o CausalOrder<'a, 'h>,
     graph: &'o Graph,
-    /// Its last access: what did not happen before that, it knows nothing of.
+    /// The process's last access. Only accesses that happened before it are visible to the process.
     last_access: usize,
     clocks: VectorClocks,
-    /// Which writes come after each, as its reads show.
+    /// For each write, the writes that must follow it according to the process's reads.
     implied_successors: BTreeMap<usize, Vec<usize>>,
-    /// Its reads that are to be looked at, again if their clocks have grown.
+    /// The process's reads that still need checking. A read is queued again when its clock advances.
     unchecked_reads: BTreeSet<usize>,
 }
 
@@ -69,7 +72,7 @@ impl ProcessView<'_, '_, '_> {
         Ok(())
     }
 
-    /// Tells all that follows on `second` what was known at `first`.
+    /// Propagates the clock of `first` to `second` and to all of its successors.
     fn propagate_clock(&mut self, first: usize, second: usize, budget: &Budget) -> Result<(), Cause> {
         let mut worklist = vec![(first, second)];
         while let Some((from, target)) = worklist.pop() {
@@ -195,17 +198,18 @@ mod tests {
         assert_eq!(check(true, "1cx1 1wx2 2rx2 2rx0"), "WriteCOInitRead");
         assert_eq!(check(true, "1cx1 2rx0 2rx1 2wx2 1rx2"), "valid");
         assert_eq!(check(true, "1wx1 1cx2 1rx2"), "WriteCOInitRead");
-        // the write without answer may be why the creation succeeds
+        // The create may have succeeded because the pending write had already stored the same value.
         let pending = "3 invoke write x=2\n3 info write x=2\n";
         let lines = pending.to_owned() + &expand_register_ops("1wx1 1cx2");
         assert_eq!(anomalies(&Causal::default(), &lines), "unknown");
     }
 
-    /// What the definition says: every operation (of CM: with all that its process did before) is explained by some order
-    /// of its causal past. The smallest causal order decides, because a larger one only constrains more.
+    /// A brute-force implementation of the definition. Some order of each operation's causal past must explain that
+    /// operation. For CM, the order must also explain all earlier operations of the same process. Checking the smallest
+    /// causal order is enough, because a larger order only adds constraints.
     struct Definition<'a, 'h> {
         accesses: &'a [Access<'h>],
-        /// Whether the first comes before the second.
+        /// `before[a][b]` is true if access `a` causally precedes access `b`.
         before: Vec<Vec<bool>>,
         memory: bool,
     }
@@ -216,7 +220,8 @@ mod tests {
             acyclic && (0..self.accesses.len()).all(|at| self.can_extend_order(at, &mut Vec::new()))
         }
 
-        /// Whether the past of `last` can be put behind `order` so that what must be explained is.
+        /// Returns whether `order` can be extended to the whole causal past of `last` so that every checked read is
+        /// legal.
         fn can_extend_order(&self, last: usize, order: &mut Vec<usize>) -> bool {
             let past: Vec<usize> = (0..self.accesses.len()).filter(|&at| at == last || self.before[at][last]).collect();
             if order.len() == past.len() {

@@ -1,19 +1,24 @@
-//! Causal consistency with convergence: everybody sees a write with all that happened before it, and all agree on the
-//! order of two writes of one key that they both see. It is what `causal` means for transactions too (Cerone, Bernardi
-//! & Gotsman, CONCUR 2015; Biswas & Enea, OOPSLA 2019), and `CCv` of Bouajjani, Enea, Guerraoui and Hamza (POPL 2017),
-//! whose patterns it looks for. Causal memory is another condition ([`Causal`](super::check_causal_patterns::Causal)):
-//! a store where the last writer wins has this one, and not that.
+//! Checks causal consistency with convergence. A process that sees a write also sees everything that happened before
+//! it. In addition, all processes agree on the order of any two writes to the same key that they see.
+//!
+//! This is also the meaning of `causal` for transactions (Cerone, Bernardi & Gotsman, CONCUR 2015; Biswas & Enea,
+//! OOPSLA 2019). It is the `CCv` model of Bouajjani, Enea, Guerraoui and Hamza (POPL 2017), and the checker searches
+//! for their bad patterns.
+//!
+//! Causal memory ([`Causal`](super::check_causal_patterns::Causal)) is a different model. A last-writer-wins store
+//! satisfies convergence but not causal memory.
 
 use crate::limits::{Budget, Limits};
 use crate::registers::past::{BadPattern, CausalOrder, CheckError, decode_with_sources, pattern_evidence};
 use crate::{Checker, History, Value, Verdict};
 
-/// The checker, for registers of any number of keys, judged together, and writes of distinct values.
+/// A checker for causal convergence of registers. All keys are checked together, and all written values must be
+/// distinct.
 #[derive(Clone, Debug, Default)]
 pub struct Convergence {
-    /// What every key holds at first.
+    /// The initial value of every key.
     pub initial: Value,
-    /// How much time and memory it may take.
+    /// The time and memory limits for the check.
     pub limits: Limits,
 }
 
@@ -70,7 +75,8 @@ mod tests {
         assert_eq!(check("1wx1 2wx1"), "unknown");
     }
 
-    /// Whether some order of all accesses that keeps what happened before explains each read by the last write that it knows.
+    /// Returns whether some total order that extends happens-before has each read observe the last write in its causal
+    /// past.
     fn has_valid_order(order: &CausalOrder<'_, '_>, prefix: &mut Vec<usize>) -> bool {
         let count = order.accesses.len();
         (prefix.len() == count)

@@ -1,10 +1,11 @@
-//! Eventual consistency: reads that began after the quiet period agree on each key, some write explains them, and what was
-//! acknowledged is not forgotten.
+//! Checks eventual consistency. Reads invoked after the quiet period must agree on each key, must return a value that
+//! some write explains, and must not lose acknowledged writes.
 //!
-//! Updates that were made at different nodes may win over each other in any order, whatever the clocks of people say. But
-//! a node that answers from its own copy knows what it acknowledged before: its later update replaces the earlier one
-//! everywhere (Terry et al., "Session Guarantees for Weakly Consistent Replicated Data", PDIS 1994, monotonic writes, with
-//! the node as the session), and a deletion takes nothing away that was written after it had been answered.
+//! Updates made on different nodes may be resolved in any order, regardless of real time. However, a node that serves
+//! requests from its own replica knows the updates that it has acknowledged, so its later update must replace its
+//! earlier update everywhere. This is the monotonic writes guarantee, with the node as the session (Terry et al.,
+//! "Session Guarantees for Weakly Consistent Replicated Data", PDIS 1994). Also, a delete cannot remove a value that
+//! was written after the delete completed.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,23 +15,25 @@ use crate::finding::{Finding, record};
 use crate::registers::access::{Access, decode_accesses};
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// At most so many answers that nothing explains are reported.
+/// The maximum number of impossible responses that are reported.
 const MAX_REPORTED_RESPONSES: usize = 8;
 
-/// The checker, for registers.
+/// A checker for eventual consistency of registers.
 #[derive(Clone, Debug, Default)]
 pub struct Eventual {
-    /// What every key holds at first.
+    /// The initial value of every key.
     pub initial: Value,
-    /// The index at which the quiet period ended: reads from there on must agree.
+    /// The history index at which the quiet period ended. Reads from this index on must agree.
     pub settled_from: u64,
-    /// Whether what was acknowledged may end by itself, as a process does with its node: then nothing is lost.
+    /// Whether an acknowledged value may disappear on its own, like a process that dies with its node. If so, a missing
+    /// value is not reported as lost.
     pub ephemeral: bool,
 }
 
 impl Eventual {
-    /// From `healed_at` to the last answer before agreement: the end of the last read that showed what is not its key's
-    /// final value. `None` if the keys never agree or nothing was read after the quiet period.
+    /// Returns the time from `healed_at` to the completion of the last read that did not return its key's final value.
+    ///
+    /// Returns `None` if the history is not valid, or if nothing was read after the quiet period.
     pub fn converged_after(&self, history: &History, healed_at: Duration) -> Option<Duration> {
         if self.check(history) != Verdict::VALID {
             return None;
@@ -92,8 +95,8 @@ impl Checker for Eventual {
 }
 
 impl Eventual {
-    /// Answers that no order of updates explains, whenever they were given: copies may be old, but none shows what nobody had
-    /// begun to write, and nobody is refused because of what is not so.
+    /// Finds responses that no order of updates can explain, regardless of the quiet period. A replica may be stale,
+    /// but it must not return a value whose write has not been invoked, or refuse a request without cause.
     fn find_impossible_responses(&self, accesses: &[Access<'_>]) -> Vec<Finding> {
         let mut first_writes: BTreeMap<(&Value, &Value), u64> = BTreeMap::new();
         for write in accesses {
@@ -120,7 +123,7 @@ impl Eventual {
         accesses.iter().filter_map(check_access).take(MAX_REPORTED_RESPONSES).collect()
     }
 
-    /// Why `observed` can't be what is left of all updates of the key of `read`.
+    /// Returns a finding if `observed` cannot be the final value of the key of `read`, given the updates to that key.
     fn check_final_value(&self, accesses: &[Access<'_>], read: &Access<'_>, observed: &Value) -> Option<Finding> {
         let key_accesses =
             || accesses.iter().filter(|access| access.key == read.key && Some(access.index) < read.completion_index);
@@ -139,7 +142,7 @@ impl Eventual {
             if self.ephemeral {
                 return None;
             }
-            // A deletion that was answered before the write began can't have taken it away.
+            // A delete that completed before the write was invoked cannot have removed the value.
             let survives_deletes = |write: &Access<'_>| {
                 let precedes_write = |deletion: &&Access<'_>| {
                     deletion.completion_index.is_some_and(|precedes_write| precedes_write < write.index)
@@ -174,7 +177,7 @@ impl Eventual {
     }
 }
 
-/// What a write did, for the argument.
+/// Returns the index of a write and its description for the evidence.
 fn describe_write(write: &Access<'_>) -> (u64, String) {
     let node_suffix = write.node.map_or_else(String::new, |node| format!(" at {node}"));
     let value = write.written_value().map_or_else(|| "nothing".to_owned(), ToString::to_string);
@@ -182,7 +185,8 @@ fn describe_write(write: &Access<'_>) -> (u64, String) {
     (write.index, format!("wrote {value}{node_suffix} and {status}"))
 }
 
-/// The operations with what each of them did, in the order of the argument; the last is the culprit.
+/// Builds a finding. `op_descriptions` lists each operation's index and description in explanation order, with the
+/// culprit last.
 fn build_finding(name: &str, anomaly: ReplicaAnomaly, op_descriptions: &[(u64, String)], key: &Value) -> Finding {
     let mut operations: Vec<u64> = op_descriptions.iter().map(|(index, _)| *index).collect();
     let culprit = operations.last().copied();

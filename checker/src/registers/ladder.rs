@@ -1,9 +1,11 @@
-//! The ladder: the strongest model that a history of registers still satisfies, of linearizable, sequential, causal
-//! (with convergence) and each session guarantee.
+//! Finds the strongest consistency model that a register history satisfies.
 //!
-//! The history is judged as a whole: sequential and causal consistency are not local, so that key by key they would
-//! accept what no order of all operations explains. Each rung implies those below it (the session guarantees only stand
-//! side by side): a proof carries down, a contradiction up.
+//! The models form a *ladder*, and each model is a *rung*: linearizable, sequential, causal (with convergence), and the
+//! four session guarantees. Each rung implies the rungs below it, except that the session guarantees are independent of
+//! each other. A valid verdict therefore propagates down, and an invalid verdict propagates up.
+//!
+//! All keys are checked together. Sequential and causal consistency are not local, so checking each key separately
+//! would accept histories that no single order explains.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,33 +16,35 @@ use crate::registers::sequential::Sequential;
 use crate::registers::session::{Guarantee, Session};
 use crate::{Checker, History, Value, Verdict};
 
-/// A rung and how it was judged.
+/// A consistency model and its verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rung {
     /// The model's name.
     pub model: String,
-    /// Its verdict.
+    /// The verdict for this model.
     pub verdict: Verdict,
-    /// The rung whose verdict decides this one too, if it was not judged by itself.
+    /// The model whose verdict implies this verdict, if this verdict was inferred.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub follows_from: Option<String>,
 }
 
-/// Every rung, the strongest first.
+/// The verdicts for all consistency models, strongest first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ladder {
-    /// From linearizable down to the session guarantees.
+    /// The verdicts, from linearizable down to the session guarantees.
     pub rungs: Vec<Rung>,
 }
 
-/// Judges a history of registers that begin empty by every model of the ladder. `limits` bound each rung; the search for a
-/// sequential order, which is hopeless more often, also keeps the bytes and states that are usual there.
+/// Checks a history of initially empty registers against every model in the ladder.
+///
+/// `limits` applies to each model separately. The search for a sequential order is often infeasible, so it is also
+/// capped at that checker's default state and memory limits.
 pub fn ladder(history: &History, limits: &Limits) -> Ladder {
     Ladder::from_history(history, &Value::Nil, limits)
 }
 
 impl Ladder {
-    /// Judges a history of registers that begin with `initial`, as [`ladder`] does.
+    /// Like [`ladder`], but for registers that start with `initial`.
     pub fn from_history(history: &History, initial: &Value, limits: &Limits) -> Ladder {
         let run_checker = |checker: &dyn Checker| Rung {
             model: checker.name().to_owned(),
@@ -80,12 +84,12 @@ impl Ladder {
         Ladder { rungs: [linearizable, sequential, causal].into_iter().chain(sessions).collect() }
     }
 
-    /// The strongest rung proven, if any; a vacuous pass proves nothing.
+    /// Returns the strongest model that the history satisfies, if any. A vacuous pass does not count.
     pub fn strongest(&self) -> Option<&str> {
         self.rungs.iter().find(|rung| rung.verdict == Verdict::VALID).map(|rung| &*rung.model)
     }
 
-    /// The rungs above the strongest proven that were not decided.
+    /// Returns the undecided models that are stronger than the strongest satisfied model.
     pub fn unknown(&self) -> Vec<&str> {
         let stronger = self.rungs.iter().take_while(|rung| rung.verdict != Verdict::VALID);
         stronger.filter(|rung| !rung.verdict.is_invalid()).map(|rung| &*rung.model).collect()
@@ -98,13 +102,13 @@ fn sequential_checker(initial: &Value, limits: &Limits) -> Sequential {
     Sequential { initial: initial.clone(), limits: Limits { states, bytes, ..*limits } }
 }
 
-/// A rung that another one decides.
+/// Returns a rung for `model` whose verdict is implied by `source`.
 fn implied_rung(model: &str, source: &Rung) -> Rung {
     let origin = source.follows_from.clone().unwrap_or_else(|| source.model.clone());
     Rung { model: model.to_owned(), verdict: source.verdict.clone(), follows_from: Some(origin) }
 }
 
-/// What was not decided below a rung that holds, holds too.
+/// Marks an undecided rung as valid if the stronger rung `stronger` is valid.
 fn propagate_valid(rung: &mut Rung, stronger: &Rung) {
     if stronger.verdict == Verdict::VALID && matches!(rung.verdict, Verdict::Unknown(_)) {
         *rung = implied_rung(&rung.model, stronger);
@@ -129,7 +133,7 @@ mod tests {
     fn reports_the_strongest_satisfied_model() {
         assert_eq!(strongest("1wx1 2rx1").as_deref(), Some("linearizable"));
         assert_eq!(strongest("1wx1 2rx0").as_deref(), Some("sequential"));
-        // each process sees its own write first: causal, but no total order
+        // Each process sees its own write first. That is causal, but there is no total order.
         assert_eq!(strongest("1wx1 2wy2 1ry0 2rx0").as_deref(), Some("causal"));
         assert_eq!(strongest("1wx1 1rx1 2rx1 2wy2 3ry2 3rx0").as_deref(), Some("read-your-writes"));
         assert_eq!(strongest("1wx1 1rx0 2rx1 2rx1").as_deref(), Some("monotonic-reads"));
@@ -153,7 +157,7 @@ mod tests {
 
     #[test]
     fn a_valid_verdict_propagates_to_weaker_undecided_models() {
-        // equal values: causal and session checks can't tell them apart
+        // The causal and session checks cannot distinguish writes of equal values.
         let ladder = check_ladder("1wx1 2wx1 1rx1", &Limits::default());
         assert!(ladder.rungs.iter().all(|rung| rung.verdict == Verdict::VALID), "{ladder:?}");
         assert_eq!(ladder.rungs[2].follows_from.as_deref(), Some("linearizable"));

@@ -1,16 +1,16 @@
-//! Registers under conditions that are weaker than linearizability, which has a room of its own.
+//! Checkers for register consistency models that are weaker than linearizability. Linearizability has its own module.
 //!
-//! | model | a read may show |
+//! | Model | Requirement |
 //! |---|---|
-//! | [`sequential`] | what one order of all operations explains that keeps each process's own |
-//! | [`convergence`] | no write before what caused it, and what others agree is the last one |
-//! | [`causal`] | no write before what caused it, and what one order of its own process explains |
-//! | [`session`] | nothing that the session guarantees rule out: read your writes, monotonic reads, … |
-//! | [`timeline`] | an earlier state, but never one that is still to come |
-//! | [`monotonic`] | nothing older than what its node has shown |
-//! | [`eventual`] | anything, until all is quiet |
+//! | [`sequential`] | A single order of all operations explains every read and preserves each process's order. |
+//! | [`convergence`] | Reads respect causality, and all processes agree on the last write. |
+//! | [`causal`] | Reads respect causality, and a single order of writes explains each process's reads. |
+//! | [`session`] | Reads satisfy a session guarantee, such as read-your-writes or monotonic reads. |
+//! | [`timeline`] | A read may return an earlier state, but never a future state. |
+//! | [`monotonic`] | A read never returns an older value than the same node has already returned. |
+//! | [`eventual`] | Reads may be stale until the quiet period ends. |
 //!
-//! [`ladder`] finds the strongest of them that a history satisfies.
+//! [`ladder`] finds the strongest model that a history satisfies.
 
 mod access;
 pub mod causal;

@@ -1,8 +1,9 @@
-//! Monotonic reads of what only grows: at one node a value never goes back, unless the node was stopped in between.
+//! Checks monotonic reads of increasing values. The value on a node must never decrease, unless the node was stopped in
+//! between.
 //!
-//! A read is held against the highest value of its key that the same node had shown before it began. A node that keeps
-//! nothing on disk begins again after a crash: faults of the `forgetful` families whose description names a node end what
-//! was known of it.
+//! Each read is compared with the highest value that the same node returned for the key before the read was invoked. A
+//! node without persistent storage starts over after a crash, so a fault in the `forgetful` families resets the
+//! baseline for the nodes that it names.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,14 +13,14 @@ use crate::finding::{Finding, record};
 use crate::history::Operation;
 use crate::{Actor, Checker, Event, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker, for reads that answer whole numbers.
+/// A checker for monotonic reads. Reads must return integers.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Monotonic {
-    /// The families of faults that may make a node forget.
+    /// The fault families that may make a node lose its state.
     pub forgetful: &'static [&'static str],
 }
 
-/// An answered read.
+/// A successful read.
 struct CompletedRead {
     invoked_at: usize,
     completed_at: usize,
@@ -28,7 +29,8 @@ struct CompletedRead {
 }
 
 impl Monotonic {
-    /// Where in the history faults stop `node`: those that are noted of it, and of no node those that tell its name.
+    /// Returns the history positions of the faults that stop `node`. A fault event matches if it is attributed to the
+    /// node, or if it has no node and its text names the node.
     pub(crate) fn stop_positions(&self, history: &History, node: &str) -> Vec<usize> {
         let stops_node = |event: &Event| {
             let text = event.value.as_text().unwrap_or_default();
@@ -40,7 +42,7 @@ impl Monotonic {
         history.events.iter().enumerate().filter(|(_, event)| stops_node(event)).map(|(position, _)| position).collect()
     }
 
-    /// The same of every node that was asked something.
+    /// Returns the positions of the stopping faults for every node that received one of the operations in `operations`.
     pub(crate) fn stop_positions_by_node<'h>(
         &self,
         history: &History,
@@ -52,7 +54,7 @@ impl Monotonic {
     }
 }
 
-/// The answered reads of each key at each node, in the order of their answers.
+/// Returns the successful reads, grouped by node and key and sorted by completion.
 fn group_reads<'h>(operations: &[Operation<'h>]) -> BTreeMap<(&'h Arc<str>, &'h Value), Vec<CompletedRead>> {
     let mut groups: BTreeMap<_, Vec<CompletedRead>> = BTreeMap::new();
     for read in operations.iter().filter(|operation| operation.f() == "read") {
@@ -86,7 +88,8 @@ impl Checker for Monotonic {
         let (mut violations, mut any_compared) = (Vec::new(), false);
         for ((node, key), reads) in group_reads(&operations) {
             let stops = self.stop_positions(history, node);
-            // An answer may be on its way when its node stops, so an earlier read is forgotten from its invocation on.
+            // A response may be in flight when its node stops, so any stop after the earlier read's invocation excuses
+            // a decrease.
             let life_at = |position: usize| stops.partition_point(|&stop| stop < position);
             // For each period between two stops: the completion of each read, and the highest read up to that point.
             let mut maxima_by_life: BTreeMap<usize, Vec<(usize, &CompletedRead)>> = BTreeMap::new();

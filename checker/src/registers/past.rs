@@ -1,6 +1,7 @@
-//! What happened before what, of registers whose written values are distinct: each process's own order, and every read after its
-//! write. It is known by clocks of one number for each process, so that the time is linear in the operations for a fixed number of
-//! processes.
+//! Computes the happens-before relation for registers with distinct written values.
+//!
+//! The relation consists of each process's order, plus an edge from each write to its reads. It is stored as vector
+//! clocks, so the run time is linear in the number of operations for a fixed number of processes.
 
 use std::collections::BTreeMap;
 
@@ -12,10 +13,10 @@ use crate::txn::cycles::shortest;
 use crate::txn::graph::{Builder, PROCESS, WR, WW};
 use crate::{Cause, Evidence, History, Value, Verdict};
 
-/// Pattern, operations in the order of the argument.
+/// The name of a bad pattern, and the positions of its accesses in explanation order.
 pub(super) type BadPattern = (&'static str, Vec<usize>);
 
-/// Why a search ends before all is explained.
+/// The reason that a check ended early.
 pub(super) enum CheckError {
     Violation(BadPattern),
     Unknown(Cause),
@@ -27,7 +28,7 @@ impl From<Cause> for CheckError {
     }
 }
 
-/// How far each process was when an access happened, as that access knew it.
+/// One vector clock per access. Each entry counts the accesses of one process that are in the access's causal past.
 #[derive(Default)]
 pub(super) struct VectorClocks {
     process_count: usize,
@@ -39,7 +40,8 @@ impl VectorClocks {
         &self.entries[position * self.process_count..][..self.process_count]
     }
 
-    /// A copy, piece by piece: of a long history they take gigabytes.
+    /// Copies the clocks in chunks and checks the time limit after each chunk. The clocks of a long history can take
+    /// gigabytes.
     pub(super) fn try_clone(&self, budget: &Budget) -> Result<VectorClocks, Cause> {
         let mut entries = Vec::with_capacity(self.entries.len());
         for chunk in self.entries.chunks(1 << 16) {
@@ -49,7 +51,7 @@ impl VectorClocks {
         Ok(VectorClocks { process_count: self.process_count, entries })
     }
 
-    /// Adds what another access knew; says whether any of it was new.
+    /// Merges the clock of access `from` into the clock of access `position`. Returns whether the clock changed.
     pub(super) fn merge(&mut self, position: usize, from: usize) -> bool {
         let mut changed = false;
         for process in 0..self.process_count {
@@ -62,8 +64,8 @@ impl VectorClocks {
     }
 }
 
-/// The accesses of a history, of which each shows what it read of which write; an `Err` is the verdict where that is not known, or
-/// where some read can't be explained at all.
+/// Returns the accesses of a history and the write that each access observed. Returns the verdict as an error if the
+/// writes cannot be identified, a read is impossible, or a limit is exceeded.
 pub(super) fn decode_with_sources<'h>(
     history: &'h History,
     initial: &Value,
@@ -82,7 +84,7 @@ pub(super) fn decode_with_sources<'h>(
     }
 }
 
-/// The accesses of a history, if the memory is enough for them.
+/// Returns the accesses of a history, unless they would exceed the memory limit.
 pub(super) fn decode_within_budget<'h>(
     history: &'h History,
     initial: &Value,
@@ -92,18 +94,18 @@ pub(super) fn decode_within_budget<'h>(
     Ok(decode_accesses(history, initial)?)
 }
 
-/// Accesses with all that orders them.
+/// The accesses of a history and their causal order.
 pub(super) struct CausalOrder<'a, 'h> {
     pub(super) accesses: &'a [Access<'h>],
-    /// The write that each access shows; `None` for the initial value and for what reads nothing.
+    /// The write that each access observed. An entry is `None` if the access observed the initial value or nothing.
     pub(super) source: Vec<Option<usize>>,
-    /// The process of each access by number, with its place there from 1 on.
+    /// For each access, its process ID and its 1-based sequence number within that process.
     pub(super) process_seq: Vec<(usize, u32)>,
-    /// The access before it in its process.
+    /// For each access, the previous access of the same process.
     previous: Vec<Option<usize>>,
     pub(super) process_count: usize,
     pub(super) clocks: VectorClocks,
-    /// The writes of each key and process.
+    /// The writes, grouped by key and then by process.
     writers: BTreeMap<&'a Value, BTreeMap<usize, Vec<usize>>>,
 }
 
@@ -134,23 +136,24 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
         }
     }
 
-    /// The bytes of so many clocks for each access, with the rest of what is kept of it.
+    /// Returns the bytes needed for `clock_count` vector clocks per access, plus the other per-access data.
     pub(super) fn memory_bytes(&self, clock_count: usize) -> usize {
         self.accesses.len().saturating_mul(clock_count * self.process_count + 16) * size_of::<u32>()
     }
 
-    /// Whether `first` happened before `second`.
+    /// Returns whether `first` happened before `second`.
     pub(super) fn happens_before(&self, first: usize, second: usize) -> bool {
         self.happens_before_in(&self.clocks, first, second)
     }
 
-    /// The same by other clocks.
+    /// Like `holds`, but uses the given clocks.
     pub(super) fn happens_before_in(&self, clocks: &VectorClocks, first: usize, second: usize) -> bool {
         let (process, seq) = self.process_seq[first];
         first != second && clocks.get(second)[process] >= seq
     }
 
-    /// The dependencies between accesses, with the writes that reads show to be later than others.
+    /// Builds the dependency graph from process order, reads-from edges, and the extra write-write edges in
+    /// `conflicts`.
     pub(super) fn graph(&self, conflicts: &[(usize, usize)]) -> Builder {
         let to_u32 = |position: usize| u32::try_from(position).expect("accesses are counted in 32 bits");
         let mut graph = Builder::new(self.accesses.len());
@@ -166,13 +169,14 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
         graph
     }
 
-    /// A shortest cycle through what is known to precede what.
+    /// Returns a shortest cycle in the dependency graph, labeled with `pattern`.
     pub(super) fn find_cycle(&self, pattern: &'static str, conflicts: &[(usize, usize)]) -> Option<BadPattern> {
         let cycle = shortest(&self.graph(conflicts).build())?;
         Some((pattern, cycle.iter().map(|step| step.from as usize).collect()))
     }
 
-    /// Fills the clocks by all that is `extra_edges` besides; false if something happened before itself.
+    /// Computes the vector clocks, including the extra edges in `extra_edges`. Returns `false` if the graph has a
+    /// cycle.
     pub(super) fn compute_clocks(&mut self, extra_edges: &[(usize, usize)], budget: &Budget) -> Result<bool, Cause> {
         let graph = self.graph(extra_edges).build();
         let successors = |position: usize| {
@@ -203,7 +207,7 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
         Ok(visited_count == self.accesses.len())
     }
 
-    /// The latest write of each process to the key of `read` that these clocks put before it.
+    /// Returns each process's latest write to the key of `read` that precedes `read` according to `clocks`.
     pub(super) fn latest_visible_writes<'s>(
         &'s self,
         clocks: &'s VectorClocks,
@@ -213,12 +217,13 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
         self.writers.get(self.accesses[read].key).into_iter().flatten().filter_map(move |(process, process_writes)| {
             let visible_count =
                 process_writes.partition_point(|write| self.process_seq[*write].1 <= read_clock[*process]);
-            // what the process wrote before that happened before it
+            // The process's earlier writes happened before its latest write, so they need no separate check.
             process_writes[..visible_count].iter().copied().rfind(|write| *write != read)
         })
     }
 
-    /// The first write of each process to the key of `read` that is known to follow the version `source`; all follow the initial one.
+    /// Returns each process's first write to the key of `read` that happened after `source`. If `source` is `None` (the
+    /// initial value), every write qualifies.
     pub(super) fn first_writes_after(&self, source: Option<usize>, read: usize) -> impl Iterator<Item = usize> + '_ {
         self.writers.get(self.accesses[read].key).into_iter().flatten().filter_map(move |(_, process_writes)| {
             let first =
@@ -227,7 +232,8 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
         })
     }
 
-    /// The writes that a read shows to be older than the one that it saw, or a contradiction.
+    /// Returns `(write, source)` pairs, where a read shows that `write` must precede the write that it observed. Fails
+    /// if a read violates causality.
     fn conflicts(&self, budget: &Budget) -> Result<Vec<(usize, usize)>, CheckError> {
         let mut conflicts = Vec::new();
         for (read, _) in self.accesses.iter().enumerate().filter(|(_, access)| access.observed().is_some()) {
@@ -246,10 +252,10 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
         Ok(conflicts)
     }
 
-    /// Fills the clocks and looks for the patterns that no causal order explains; else returns the pairs of
-    /// writes of which a read shows that the first is older.
+    /// Computes the vector clocks and searches for the bad patterns of causal consistency. On success, returns the
+    /// pairs of writes that reads force into an order, older write first.
     pub(super) fn check_causal_patterns(&mut self, budget: &Budget) -> Result<Vec<(usize, usize)>, CheckError> {
-        // a compare-and-set to what it expects shows what it writes itself
+        // A compare-and-set whose new value equals its expected value observes its own write.
         if let Some(self_read) = (0..self.accesses.len()).find(|position| self.source[*position] == Some(*position)) {
             return Err(CheckError::Violation(("CyclicCO", vec![self_read, self_read])));
         }
@@ -261,7 +267,7 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
     }
 }
 
-/// What a pattern says, in words.
+/// Builds the evidence for a bad pattern that involves the accesses at positions `position`.
 pub(super) fn pattern_evidence(pattern: &str, position: &[usize], accesses: &[Access<'_>]) -> Evidence {
     let label = |position: usize| format!("#{}", accesses[position].index);
     let summary = match *position {

@@ -1,5 +1,7 @@
-//! Sequential consistency (Lamport 1979): some total order of all operations keeps each process's own order, and every
-//! read shows the last write of its key. Deciding it is NP-hard: a search with a memory, unknown past its budget.
+//! Checks sequential consistency (Lamport 1979). Some total order of all operations must preserve each process's order,
+//! and every read must return the last write to its key.
+//!
+//! The problem is NP-hard. The checker uses a memoized search and returns an unknown verdict if it exceeds its budget.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -12,20 +14,20 @@ use crate::registers::past::{CausalOrder, CheckError, decode_with_sources, decod
 use crate::registers::total_order;
 use crate::{Cause, Checker, Evidence, History, Value, Verdict};
 
-/// Evidence is reduced by removing operations only for histories up to this size.
+/// The maximum number of accesses for which the evidence is minimized.
 const MAX_ACCESSES_TO_SHRINK: usize = 60;
-/// States that all of that together may explore: the same on every machine.
+/// The total number of states that minimization may explore. Unlike a timeout, this limit is the same on every machine.
 const MAX_SHRINK_STATES: u64 = 100_000;
 
-/// Shorter histories are searched through at once.
+/// Histories with at most this many accesses go directly to the exhaustive search.
 const LONG_HISTORY_THRESHOLD: usize = 1_000;
 
-/// The checker, for registers of any number of keys, judged together.
+/// A checker for sequential consistency of registers. All keys are checked together.
 #[derive(Clone, Debug)]
 pub struct Sequential {
-    /// What every key holds at first.
+    /// The initial value of every key.
     pub initial: Value,
-    /// How far to search.
+    /// The resource limits for the search.
     pub limits: Limits,
 }
 
@@ -35,17 +37,18 @@ impl Default for Sequential {
     }
 }
 
-/// How far each process came, then the number of the value that each key holds.
+/// A search state: the number of accesses that each process has performed, followed by the ID of each key's current
+/// value.
 type State = Box<[u32]>;
 
 enum SearchResult {
     OrderFound,
-    /// The operations at which the furthest attempt is stuck.
+    /// No order exists. Holds the indices of the operations at which the furthest attempt was blocked.
     NoOrder(Vec<u64>),
     LimitReached(Cause),
 }
 
-/// An access with its key and what it writes as numbers.
+/// An access, with the IDs of its key and its written value.
 struct InternedAccess<'a, 'h> {
     access: &'a Access<'h>,
     key: usize,
@@ -55,7 +58,7 @@ struct InternedAccess<'a, 'h> {
 struct Search<'a, 'h> {
     processes: Vec<Vec<InternedAccess<'a, 'h>>>,
     key_count: usize,
-    /// By number; the initial value is the first.
+    /// The values, indexed by ID. The initial value has ID 0.
     values: Vec<&'a Value>,
 }
 
@@ -86,7 +89,7 @@ impl<'a, 'h> Search<'a, 'h> {
         next.access.is_legal_in(self.values[state[self.processes.len() + next.key] as usize])
     }
 
-    /// Takes every read that the state explains: it changes nothing, so that later is never better.
+    /// Applies every read that is legal in `state`. A read changes nothing, so delaying it never helps.
     fn apply_reads(&self, state: &mut State) {
         for process in 0..self.processes.len() {
             while self
@@ -98,8 +101,8 @@ impl<'a, 'h> Search<'a, 'h> {
         }
     }
 
-    /// The states after one more operation, that of the earliest invocation last: a history that is almost
-    /// linearizable is explained almost in the order of its events.
+    /// Returns the states reachable by one more operation. The earliest invocation comes last, so the search tries it
+    /// first. A nearly linearizable history is usually explained by an order close to real time.
     fn successors(&self, state: &State) -> Vec<State> {
         let mut candidates = Vec::new();
         for process in 0..self.processes.len() {
@@ -118,14 +121,14 @@ impl<'a, 'h> Search<'a, 'h> {
         candidates.into_iter().map(|(_, state)| state).collect()
     }
 
-    /// Whether every process is done; what is pending need never take effect.
+    /// Returns whether only pending accesses remain. Pending accesses need not take effect.
     fn is_done(&self, state: &State) -> bool {
         self.processes.iter().zip(state).all(|(process_accesses, &progress)| {
             process_accesses[progress as usize..].iter().all(|entry| entry.access.is_pending())
         })
     }
 
-    /// Searches; what it explored is added to `explored`.
+    /// Runs the search, and adds the number of visited states to `explored`.
     fn run(&self, budget: &Budget, explored: &mut u64) -> SearchResult {
         let mut stack = vec![vec![0; self.processes.len() + self.key_count].into_boxed_slice()];
         let (mut visited, mut furthest, mut blocked_ops) = (BTreeSet::new(), 0, Vec::new());
@@ -153,10 +156,10 @@ impl<'a, 'h> Search<'a, 'h> {
         SearchResult::NoOrder(blocked_ops)
     }
 
-    /// The bound that the next state would pass; `stored_states` states are in memory, and it has two successors a
-    /// process.
+    /// Returns the limit that the next state would exceed, if any. `stored_states` states are in memory, and the next
+    /// state adds up to two successors per process.
     fn exceeded_limit(&self, budget: &Budget, explored: u64, stored_states: usize) -> Option<Cause> {
-        // a tree's nodes are at least half full, and a vector of states grows by doubling
+        // B-tree nodes are at least half full, and the stack grows by doubling.
         let payload_bytes = (self.processes.len() + self.key_count) * size_of::<u32>();
         let state_bytes = 3 * size_of::<State>() + payload_bytes + access::ALLOCATION_BYTES;
         let bytes = (stored_states + 2 * self.processes.len() + 1) * state_bytes;
@@ -167,7 +170,8 @@ impl<'a, 'h> Search<'a, 'h> {
 }
 
 impl Sequential {
-    /// Removes what is not needed for the contradiction: an operation may go as long as no read loses its write.
+    /// Shrinks a counterexample by removing accesses that the violation does not need. A write is kept while any
+    /// remaining access observes it.
     fn shrink<'h>(&self, accesses: &[Access<'h>]) -> Vec<Access<'h>> {
         let limits = Limits { states: self.limits.states.min(MAX_SHRINK_STATES), time: Duration::MAX, ..self.limits };
         let (budget, mut explored) = (Budget::start(limits), 0);
@@ -194,9 +198,10 @@ impl Sequential {
 }
 
 impl Sequential {
-    /// The verdict on a history that is too long to search through; an `Err` says why only a search can decide it.
+    /// Checks a history that is too long for an exhaustive search. An error gives the reason that only a search can
+    /// decide.
     fn check_long(&self, history: &History, budget: &Budget) -> Result<Verdict, Cause> {
-        // an order that keeps real time keeps that of each process, and is found in histories of any length
+        // Linearizability implies sequential consistency, and can be checked for histories of any length.
         let specification = RegisterSpec::new(self.initial.clone());
         let quick_limits = Limits { time: self.limits.time / 8, ..self.limits };
         let linearizable_verdict = Linearizable::new(specification).limits(quick_limits).check(history);
@@ -350,7 +355,7 @@ mod tests {
         assert_eq!(evidence[0].operations, [0, 2, 4, 6]);
     }
 
-    /// Tries every order that keeps each process's own.
+    /// Returns whether any order that preserves process order is legal, by trying every such order.
     fn brute_force(accesses: &[Access<'_>], placed: u32, values: &BTreeMap<&Value, Value>) -> bool {
         let is_remaining = |at: &usize| placed >> at & 1 == 0;
         let can_go_next = |at: &usize| {

@@ -1,16 +1,17 @@
-//! Session guarantees (Terry et al., "Session guarantees for weakly consistent replicated data", PDIS 1994), for registers
-//! whose written values are distinct.
+//! Checks session guarantees for registers with distinct written values (Terry et al., "Session guarantees for weakly
+//! consistent replicated data", PDIS 1994).
 //!
-//! A process *must include* certain writes in a read, by each guarantee others:
-//! * read your writes: those that it made itself and that were answered,
-//! * monotonic reads: those that it read before,
-//! * monotonic writes: those that the writer of what it reads, or read before, had made earlier,
-//! * writes follow reads: those that this writer had read earlier, and so on from writer to writer.
+//! Each guarantee defines the writes that a process's read *must include*:
 //!
-//! A guarantee holds iff, for each process and each key, the key's writes can be put in one order in which every read of
-//! that process shows nothing older than what it must include. The order begins with the initial value, keeps each
-//! process's own writes as it made them and each compare-and-set behind what it replaced. It is the process's own: as in
-//! causal memory, others may see another, so that causal memory implies every guarantee.
+//! * Read your writes: the process's own acknowledged writes.
+//! * Monotonic reads: the writes that the process has already read.
+//! * Monotonic writes: the earlier writes of any process whose write this process reads or has read.
+//! * Writes follow reads: the writes that such a writer had read earlier, transitively.
+//!
+//! A guarantee holds if and only if, for each process and key, the key's writes have an order in which no read of that
+//! process returns a write older than one that it must include. The order starts with the initial value, preserves each
+//! process's write order, and places each compare-and-set after the write that it replaced. As in causal memory,
+//! different processes may use different orders, so causal memory implies every guarantee.
 
 mod order;
 #[cfg(test)]
@@ -25,21 +26,21 @@ use crate::{Checker, Evidence, History, Value, Verdict};
 use order::{Edge, EdgeReason};
 use view::{CheckResult, Sessions, Violation};
 
-/// Which guarantee.
+/// A session guarantee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Guarantee {
-    /// A process sees what it wrote.
+    /// A process sees its own writes.
     ReadYourWrites,
-    /// A process never sees less than it has seen.
+    /// A process never reads a value older than a value that it has already read.
     MonotonicReads,
-    /// Whoever sees a write sees what its process had written before.
+    /// A process that sees a write also sees the writer's earlier writes.
     MonotonicWrites,
-    /// Whoever sees a write sees what its process had read before.
+    /// A process that sees a write also sees the writes that the writer had read before.
     WritesFollowReads,
 }
 
 impl Guarantee {
-    /// All four.
+    /// All four guarantees.
     pub const ALL: [Guarantee; 4] = [
         Guarantee::ReadYourWrites,
         Guarantee::MonotonicReads,
@@ -47,7 +48,7 @@ impl Guarantee {
         Guarantee::WritesFollowReads,
     ];
 
-    /// Its name, as it is published.
+    /// Returns the guarantee's standard name, such as `read-your-writes`.
     pub fn name(self) -> &'static str {
         match self {
             Guarantee::ReadYourWrites => "read-your-writes",
@@ -58,19 +59,19 @@ impl Guarantee {
     }
 }
 
-/// The checker, for registers of any number of keys, judged together.
+/// A checker for one session guarantee on registers. All keys are checked together.
 #[derive(Clone, Debug)]
 pub struct Session {
-    /// Which guarantee is claimed.
+    /// The guarantee to check.
     pub guarantee: Guarantee,
-    /// What every key holds at first.
+    /// The initial value of every key.
     pub initial: Value,
-    /// How far to go; a state is a pair of versions that are compared.
+    /// The resource limits. Each comparison of two versions counts as one state.
     pub limits: Limits,
 }
 
 impl Session {
-    /// For registers that begin empty.
+    /// Creates a checker for registers that are initially empty.
     pub fn new(guarantee: Guarantee) -> Session {
         Session { guarantee, initial: Value::Nil, limits: Limits::default() }
     }
@@ -113,7 +114,7 @@ impl Session {
                     EdgeReason::ObservedByRead { read, .. } => Some(read),
                     _ => None,
                 });
-                // a cycle without a read is one of writes that follow each other
+                // If no edge comes from a read, the cycle consists only of writes, so a write is the culprit.
                 let read = reads.max().unwrap_or(cycle[0].to);
                 let values: Vec<String> = cycle.iter().map(|edge| format_write(&accesses[edge.from])).collect();
                 let summary = match values.len() {
@@ -142,7 +143,7 @@ impl Session {
         }
     }
 
-    /// Why a read must include a write.
+    /// Explains why a read must include a write.
     fn explain_requirement(&self, read: usize, requirement: view::RequiredWrite, accesses: &[Access<'_>]) -> String {
         let label = |position: usize| format!("#{}", accesses[position].index);
         let (read, since, write) = (label(read), label(requirement.since), label(requirement.write));
@@ -197,7 +198,7 @@ impl Session {
     }
 }
 
-/// What an access wrote, for a sentence.
+/// Formats the value that an access wrote, with the index of the access.
 fn format_write(access: &Access<'_>) -> String {
     access.written_value().map_or_else(|| format!("#{}", access.index), |value| format!("{value} (#{})", access.index))
 }

@@ -1,14 +1,16 @@
-//! Timeline consistency of registers: the writes of a key happen in one order, which every answer to a write agrees with;
-//! a plain read may show an earlier state, until all is quiet, but none that is still to come.
+//! Checks timeline consistency of registers. The writes to a key have a single order, and every response to a write is
+//! consistent with that order. Until the quiet period ends, a plain read may return an earlier state, but never a
+//! future state.
 //!
-//! Source: Cooper et al., "PNUTS: Yahoo!'s Hosted Data Serving Platform" (VLDB 2008), section 2.2. What a store with caches
-//! in front of it can promise: an update is never lost, a name never given to two, though a copy may be old. Their copies
-//! only move forward; but a node that is asked may answer from one copy now and from another later, so that nothing here
-//! holds its reads, or those of a process, against each other.
+//! Source: Cooper et al., "PNUTS: Yahoo!'s Hosted Data Serving Platform" (VLDB 2008), section 2.2. A store behind
+//! caches can provide this guarantee: reads may be stale, but no update is lost and no name is claimed twice. In PNUTS,
+//! replicas only move forward. Here a node may serve successive reads from different replicas, so the reads of one node
+//! or one process are not compared with each other.
 //!
-//! An early read of a value says that its write had taken effect when the read was answered, even if the write was
-//! answered later or never. So it gives that write an answer: what is left is a question of linearizability, key by key.
-//! Of several writes of one value at least one was that early, and each is tried.
+//! An *early read* is a read invoked before the quiet period ends. It proves that the write it observed had taken
+//! effect by the time the read completed, even if that write completed later or never. The checker therefore moves the
+//! write's completion to that point, and then checks each key for linearizability. If several writes have the same
+//! value, at least one of them took effect that early, so each candidate is tried.
 
 use std::collections::BTreeMap;
 
@@ -19,27 +21,29 @@ use crate::linearizable::cas_register;
 use crate::registers::access::{Access, decode_accesses};
 use crate::{Cause, Checker, Event, Evidence, History, Kind, Value, Verdict};
 
-/// As many choices between writes of the same values are tried for a key.
+/// The maximum number of ways to match early reads to writes of the same value that are tried for one key.
 const MAX_COMBINATIONS: usize = 256;
 
-/// The checker.
+/// Checks a register history for timeline consistency.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Timeline {
-    /// The index at which the quiet period ended: reads from there on must show the last state.
+    /// The history index at which the quiet period ended. Reads invoked at or after this index must return the latest
+    /// state.
     pub settled_from: u64,
 }
 
-/// What early reads say of one value.
+/// A value that early reads returned before any write of that value had completed.
 struct EarlyObservation<'h> {
     value: &'h Value,
-    /// The first of these reads to be answered, and where that is.
+    /// The history index of the first such read to complete. `completed_at` is the position of its completion.
     read: u64,
     completed_at: usize,
-    /// The writes one of which had taken effect by then, though none was answered.
+    /// The writes that could have produced the value. None had completed when the read did, but at least one had taken
+    /// effect.
     candidate_writes: Vec<u64>,
 }
 
-/// Which write had taken effect when which read was answered, by the write's index.
+/// Maps the history index of a write to the early read that proves that the write had taken effect.
 type EarlyCompletions<'s, 'h> = BTreeMap<u64, &'s EarlyObservation<'h>>;
 
 impl Checker for Timeline {
@@ -80,7 +84,8 @@ impl Checker for Timeline {
             }
         }
         if let Verdict::Invalid(items) = &mut verdict {
-            // The search saw only some reads, and early responses to some writes. Describe the real operations.
+            // The search saw only some of the reads, and some writes had their completions moved. Rebuild each finding
+            // from the real operations.
             for evidence in items {
                 let Some(finding) = cas_register().finding(&operations, evidence) else { continue };
                 let finding = finding.allow_stale_reads_until(Some(self.settled_from));
@@ -97,9 +102,10 @@ impl Checker for Timeline {
 }
 
 impl Timeline {
-    /// What early reads say, by key, as far as the answers of the writes do not say it already; and those that show
-    /// what nobody had begun to write when they were answered. `completion_positions` are the places of completions by
-    /// their indices.
+    /// Analyzes the early reads. Returns, by key, the observations that the completions of writes do not already imply.
+    /// Also returns a finding for each read that completed before any write of its value was invoked.
+    ///
+    /// `completion_positions` maps the history index of each completion to its position.
     fn early_observations<'a>(
         self,
         accesses: &'a [Access<'_>],
@@ -117,7 +123,7 @@ impl Timeline {
             let (Some(observed_value), Some(completion_index)) = (read.observed(), read.completion_index) else {
                 continue;
             };
-            // no value is where every key begins
+            // Every key starts out as nil, so reading nil proves nothing about writes.
             if observed_value.is_nil() {
                 continue;
             }
@@ -152,7 +158,8 @@ impl Timeline {
     }
 }
 
-/// The verdict on one key's operations with what early reads show of it: valid if any choice of writes is.
+/// Checks one key's operations under each way of matching its early reads to writes. The key is valid if any
+/// combination is valid.
 fn check_combinations(operations: &[&Operation<'_>], observed: &[EarlyObservation<'_>]) -> Verdict {
     let combination_count =
         observed.iter().try_fold(1_usize, |product, observed| product.checked_mul(observed.candidate_writes.len()));
@@ -187,13 +194,14 @@ fn check_combinations(operations: &[&Operation<'_>], observed: &[EarlyObservatio
     worst
 }
 
-/// Whether the operations are linearizable, with early answers to some of them.
+/// Checks `operations` for linearizability, after making each write in `early_completions` complete at the point where
+/// its early read completed.
 fn check_linearizable(operations: &[&Operation<'_>], early_completions: &EarlyCompletions<'_, '_>) -> Verdict {
     let mut events: BTreeMap<usize, Event> = BTreeMap::new();
     for operation in operations {
         events.insert(operation.invoked_at, operation.invocation.clone());
         if let Some(observation) = early_completions.get(&operation.index()) {
-            // the read's own answer is not among these operations
+            // The early read is not in `operations`, so the position of its completion is free for the write to use.
             let early_completion =
                 Event { kind: Kind::Ok, ..operation.completion.unwrap_or(operation.invocation).clone() };
             events.insert(observation.completed_at, early_completion);
@@ -210,7 +218,7 @@ fn check_linearizable(operations: &[&Operation<'_>], early_completions: &EarlyCo
     verdict
 }
 
-/// Adds the early reads that a contradiction rests on.
+/// Adds to `evidence` the early reads that the violation depends on.
 fn add_early_reads(evidence: &mut Evidence, early_completions: &EarlyCompletions<'_, '_>) {
     let with_observation = |write: &u64| early_completions.get(write).map(|observation| (*write, *observation));
     let reads: Vec<(u64, &EarlyObservation<'_>)> = evidence.operations.iter().filter_map(with_observation).collect();

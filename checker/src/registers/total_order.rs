@@ -1,9 +1,11 @@
-//! One order of all accesses that explains every read, for long histories whose written values are distinct.
+//! Finds a total order of all accesses that explains every read, for long histories with distinct written values.
 //!
-//! No other write of its key comes between a read and the write that it saw. So what is known to precede one of the two precedes
-//! both, and what is known to follow one follows both (Gibbons & Korach, SIAM J. Comput. 1997, section 4.1, for linearizability). What
-//! follows from that until nothing more does either makes a cycle, or leaves few choices: then an order close to real time is tried,
-//! in which no value is overwritten that somebody has yet to read.
+//! No other write to the same key can come between a read and the write that it observed. A write that precedes the
+//! read must therefore precede the observed write, and a write that follows the observed write must follow the read
+//! (Gibbons & Korach, SIAM J. Comput. 1997, section 4.1, for linearizability).
+//!
+//! Applying these rules to a fixed point either produces a cycle or leaves few choices. The checker then tries an order
+//! close to real time, in which no value is overwritten before all of its reads.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -13,13 +15,14 @@ use super::past::{CausalOrder, CheckError};
 use crate::Value;
 use crate::limits::Budget;
 
-/// What a dependency takes while the graph is built.
+/// The memory used by one dependency while the graph is built, in bytes.
 const EDGE_BYTES: usize = 48;
 
-/// Two accesses of which the first comes earlier.
+/// A pair of accesses in which the first precedes the second.
 type Precedence = (usize, usize);
 
-/// What reads show of the order of accesses, besides that of processes; an `Err` if no order keeps it.
+/// Infers the ordering constraints that reads impose in addition to process order. Fails if no order satisfies them or
+/// if a limit is exceeded.
 pub(super) fn infer_dependencies(
     order: &mut CausalOrder<'_, '_>,
     budget: &Budget,
@@ -31,7 +34,7 @@ pub(super) fn infer_dependencies(
         for read in (0..order.accesses.len()).filter(|at| order.accesses[*at].observed().is_some()) {
             budget.check_deadline()?;
             let source = order.source[read];
-            // a read of the initial value comes before every write, which `later` says
+            // A read of the initial value has no source. It precedes every write, which `later` handles.
             if let Some(source) = source {
                 let earlier = order.latest_visible_writes(&order.clocks, read).filter(|write| *write != source);
                 new_edges.extend(
@@ -65,7 +68,8 @@ pub(super) fn infer_dependencies(
     }
 }
 
-/// Whether an order that keeps these dependencies and is close to that of `time_of` explains every read.
+/// Returns whether a greedy order explains every read. The order respects the dependencies in `edges` and schedules
+/// writes by their `time_of` times.
 pub(super) fn greedy_order_is_valid(
     order: &CausalOrder<'_, '_>,
     initial: &Value,
@@ -82,7 +86,7 @@ pub(super) fn greedy_order_is_valid(
             *key_ids.entry(access.key).or_insert(next_id)
         })
         .collect();
-    // a version has the number of its write; the initial ones come after all
+    // A version's ID is the position of its write. The initial versions are numbered after all accesses.
     let version_read_by =
         |at: usize| order.accesses[at].observed().map(|_| order.source[at].unwrap_or(count + keys[at]));
     let mut remaining_readers = vec![0_usize; count + key_ids.len()];
@@ -97,14 +101,15 @@ pub(super) fn greedy_order_is_valid(
     };
     let mut in_degree = vec![0_u32; count];
     (0..count).flat_map(successors).for_each(|next_id| in_degree[next_id] += 1);
-    // a read changes nothing, so that later is never better
+    // Schedule reads first. A read changes nothing, so delaying it never helps.
     let priority =
         |at: usize| Reverse((if order.accesses[at].written_value().is_some() { 1 + time_of(at) } else { 0 }, at));
     let mut ready: BinaryHeap<_> = (0..count).filter(|at| in_degree[*at] == 0).map(priority).collect();
     let mut scheduled_count = 0;
     while let Some(Reverse((_, at))) = ready.pop() {
         let (key, read_version) = (keys[at], version_read_by(at));
-        // an unanswered compare-and-set tells not what it saw, but took effect
+        // A pending compare-and-set reports no observed value, but it took effect, so it must be legal for the current
+        // value.
         let current_value =
             order.accesses.get(current_versions[key]).and_then(Access::written_value).unwrap_or(initial);
         if read_version.is_some_and(|read_version| read_version != current_versions[key])
@@ -123,7 +128,7 @@ pub(super) fn greedy_order_is_valid(
         if is_write {
             current_versions[key] = at;
         }
-        // of those that wait one may read the version itself before it writes
+        // The last remaining reader may be a blocked write that reads the version before replacing it.
         if remaining_readers[current_versions[key]] <= 1 {
             ready.extend(blocked[key].drain(..).map(priority));
         }
@@ -147,7 +152,7 @@ mod tests {
     use crate::registers::sequential::Sequential;
     use crate::{Actor, Checker, Event, History, Kind, Verdict};
 
-    /// What is decided; `None` where it stays open.
+    /// Returns whether the history is sequentially consistent, or `None` if this method cannot decide.
     fn decide(history: &History) -> Option<bool> {
         let budget = Budget::start(Limits::default());
         let (accesses, source) = decode_with_sources(history, &Value::Nil, &budget).ok()?;
@@ -197,7 +202,8 @@ mod tests {
         }
     }
 
-    /// A store that orders all writes, each of which waits until its replica has it, and answers reads from replicas that lag.
+    /// Generates a history from a store with a total order of writes. A write waits until the client's replica has
+    /// applied it, and a read is served from a replica that may lag.
     fn lagging_replica_history(seed: u64, clients: usize, keys: usize, operations: i64) -> History {
         let rng = &mut SplitMix(seed);
         let mut random_below = |n: usize| usize::try_from(rng.below(n as u64)).unwrap();

@@ -1,4 +1,5 @@
-//! What an analysis of transactions finds, and how it becomes a verdict; the orders that need no data.
+//! The result of analyzing a transaction history, and its conversion to a verdict. Also builds the process and
+//! real-time edges, which do not depend on the data.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,39 +12,45 @@ use crate::finding::Finding;
 use crate::finding::transactions::{DependencyCycle, Edge, TransactionAnomaly};
 use crate::{Cause, Evidence, Value, Verdict};
 
-/// The anomalies of a history of transactions, and what follows from them.
+/// The anomalies in a transaction history, and the consistency models that they rule out.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Analysis {
-    /// Every anomaly that was found, each with a few cases, the shortest first.
+    /// The anomalies that were found, each with a few examples. The shortest example comes first.
     pub anomalies: BTreeMap<Anomaly, Vec<Evidence>>,
-    /// The models that can't hold.
+    /// The models that the anomalies rule out.
     pub not: BTreeSet<Model>,
-    /// The strongest models that were not ruled out; none implies another.
+    /// The strongest models that were not ruled out. No model in the list implies another.
     pub strongest: Vec<Model>,
-    /// Why dependencies could not be inferred, if they couldn't: then what is not ruled out is unknown.
+    /// The reason why dependencies could not be inferred, if any. When this is set, the verdict is unknown for every
+    /// model that is not ruled out.
     pub problem: Option<String>,
-    /// Whether nothing was read that could have shown an anomaly.
+    /// Whether the history has no read that could have revealed an anomaly.
     pub vacuous: bool,
-    /// Whether fractured reads were looked for: only lists show all of them.
+    /// Whether the analysis searched for fractured reads. Only list histories reveal all of them.
     pub fractures_sought: bool,
-    /// Whether a bound kept it from looking for every kind of cycle, which happens only where cycles were found.
+    /// Whether a limit stopped the search before it covered every kind of cycle. This happens only if some cycles were
+    /// found.
     pub truncated: bool,
-    /// Two transactions of one cycle that append to one list, of which no read shows who came first, for each order that
-    /// makes such a cycle. One of them came first, and that may be against a model that allows the cycle as it is known.
+    /// For each scope, describes two transactions in one cycle that append to the same list in an order that no read
+    /// reveals. One of the two came first, and that hidden dependency may violate a model that allows the cycle as it
+    /// was observed.
     pub unordered: BTreeMap<Scope, String>,
-    /// What is known of levels by their definitions, where transactions contradict each other.
+    /// The verdicts from checking isolation levels directly against their definitions. This check is used when
+    /// transactions contradict each other.
     pub decided: BTreeMap<Model, Verdict>,
 }
 
 impl Analysis {
-    /// The verdict on the claim that the history is one of `model`. As others publish it, appends that nobody read have no
-    /// order, so that snapshot isolation and its like may be called valid where either order would break them: see
-    /// [`Analysis::proven`].
+    /// Returns the verdict for `model`, following the conventions of other checkers' published results.
+    ///
+    /// Appends that were never read are treated as unordered. Snapshot isolation and similar models may therefore be
+    /// reported as valid even though either order would violate them. See [`Analysis::proven`] for a stricter verdict.
     pub fn verdict(&self, model: Model) -> Verdict {
         let forbidden = || self.anomalies.keys().filter(|anomaly| model.forbids(**anomaly));
         match (self.verdict_with_ambiguity(model, |_| false), self.decided.get(&model)) {
             (Verdict::Unknown(_), Some(decided)) => decided.clone(),
-            // to publishers a fractured read is a cycle with one missed write, which read atomicity is not held to
+            // Published results classify a fractured read as a cycle with one anti-dependency, and do not count it
+            // against read atomicity.
             (Verdict::Invalid(_), _)
                 if model == Model::ReadAtomic && forbidden().all(|anomaly| *anomaly == Anomaly::FracturedRead) =>
             {
@@ -53,10 +60,11 @@ impl Analysis {
         }
     }
 
-    /// The verdict by the level's definition: valid only where that is proven, whatever the order of appends that nobody read.
+    /// Returns the verdict for `model` according to its definition. The verdict is valid only if the model is proven to
+    /// hold, regardless of the order of appends that were never read.
     pub fn proven(&self, model: Model) -> Verdict {
         match self.decided.get(&model) {
-            // an anomaly that has a name says more
+            // Prefer a named anomaly, because it is more informative.
             Some(Verdict::Invalid(_)) if self.not.contains(&model) => {
                 return self.verdict_with_ambiguity(model, |_| false);
             }
@@ -71,7 +79,7 @@ impl Analysis {
         self.verdict_with_ambiguity(model, |stronger| self.ambiguity_reason(stronger).is_some())
     }
 
-    /// Whether every read shows versions that were committed, so that nothing but their order can contradict a level.
+    /// Returns whether every read observed committed versions, so that only their order can violate an isolation level.
     pub(crate) fn reads_only_committed_versions(&self) -> bool {
         let is_invalid_read = |anomaly: &Anomaly| {
             matches!(
@@ -89,18 +97,21 @@ impl Analysis {
         self.problem.is_none() && !self.anomalies.keys().any(is_invalid_read)
     }
 
-    /// Why the order of appends that nobody read matters to this model: it allows some cycles, and forbids others.
+    /// Returns the reason if the verdict for `model` may depend on the order of unread appends. This affects only
+    /// models that forbid G-single cycles but allow G2-item cycles.
     fn ambiguity_reason(&self, model: Model) -> Option<&String> {
         let forbids = |anomaly| model.forbids(anomaly);
         let affects_model = |scope: Scope| forbids(Anomaly::GSingle(scope)) && !forbids(Anomaly::G2Item(scope));
         self.unordered.iter().find(|(scope, _)| affects_model(**scope)).map(|(_, reason)| reason)
     }
 
-    /// The verdict, where no model that is `is_ambiguous` proves another.
+    /// Returns the verdict for `model`. A model for which `is_ambiguous` returns `true` cannot be used to prove that
+    /// `model` holds.
     fn verdict_with_ambiguity(&self, model: Model, is_ambiguous: impl Fn(Model) -> bool) -> Verdict {
         if self.not.contains(&model) {
             let violations = self.anomalies.iter().filter(|(anomaly, _)| model.forbids(**anomaly));
-            // the least order needed says the most, so a cycle without time comes before one with it
+            // A cycle that needs fewer kinds of edges is stronger evidence, so cycles without real-time edges come
+            // first.
             return Verdict::Invalid(violations.filter_map(|(_, cases)| cases.first().cloned()).collect());
         }
         if let Some(problem) = &self.problem {
@@ -129,7 +140,7 @@ impl Analysis {
         Verdict::VALID
     }
 
-    /// Whether too many cycles were found to look for those that this model forbids.
+    /// Returns whether the search was truncated before it covered the kinds of cycles that `model` forbids.
     fn is_truncated_for(&self, model: Model) -> bool {
         self.truncated && matches!(model, Model::ConsistentView | Model::ParallelSnapshotIsolation)
     }
@@ -160,7 +171,8 @@ impl Analysis {
         });
     }
 
-    /// Searches `graph` for cycles; `explain` says in words why one transaction precedes another by the data.
+    /// Searches `graph` for cycles and records them as anomalies. `explain` describes a data dependency between two
+    /// transactions in words.
     pub(crate) fn add_cycles(
         &mut self,
         graph: &Graph,
@@ -224,10 +236,10 @@ fn describe_cycle(kind: Anomaly, cycle: &Cycle, txns: &Txns, explain: &impl Fn(D
     Finding::new(Box::new(DependencyCycle { kind, edges }), evidence)
 }
 
-/// At most so many reads and writes of a transaction are listed; the rest are counted.
+/// The maximum number of reads and writes listed for one transaction. The rest are only counted.
 const MAX_LISTED_MOPS: usize = 6;
 
-/// What a transaction did, for a reader.
+/// Returns a human-readable description of a transaction's reads and writes.
 pub(crate) fn describe_txn(txns: &Txns, txn: u32) -> String {
     let mops = txns.mops(txn);
     let write_verb = if txns.write_name == "append" { "appends" } else { "writes" };
@@ -243,12 +255,13 @@ pub(crate) fn describe_txn(txns: &Txns, txn: u32) -> String {
     format!("#{}, process {}: {}", txns.index(txn), txns.all[txn as usize].process, descriptions.join(", "))
 }
 
-/// Adds the order of each process and of real time.
+/// Adds the process-order and real-time edges to `graph`.
 pub(crate) fn add_order_edges(txns: &Txns, graph: &mut Builder) {
     let mut last_committed: BTreeMap<u64, u32> = BTreeMap::new();
     let mut events = Vec::with_capacity(2 * txns.all.len());
     for (txn_id, outcome) in txns.outcomes() {
-        // an empty transaction has no place in any order of data, but real time and processes go on through others
+        // An empty transaction has no data dependencies. Skipping it is safe, because the process and real-time edges
+        // still connect its neighbors.
         if outcome == TxnOutcome::Aborted || txns.mops(txn_id).is_empty() {
             continue;
         }

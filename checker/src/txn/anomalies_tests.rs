@@ -1,11 +1,12 @@
-//! The anomalies of Adya's thesis (1999), of Hermitage (Kleppmann) and of those who named others, as lists and as registers:
-//! which levels each of them rules out, and which allow it. Predicates are left out, for histories hold none.
+//! Tests which isolation levels forbid and allow each well-known anomaly, using both lists and registers. The anomalies
+//! come from Adya's thesis (1999), Hermitage (Kleppmann) and other literature. Predicate anomalies are omitted, because
+//! histories contain no predicates.
 
 use super::tests::concurrent;
 use super::*;
 use crate::Verdict;
 
-/// The same transactions of registers, whose reads show only the last value.
+/// Converts list transactions to the equivalent register transactions, in which a read returns only the last value.
 fn as_registers(lists: &str) -> String {
     let mop = |mop: &str| {
         let outcome_prefix = &mop[..mop.len() - mop.trim_start_matches(['!', '?']).len()];
@@ -18,7 +19,8 @@ fn as_registers(lists: &str) -> String {
     lists.split(' ').map(txn).collect::<Vec<_>>().join(" ")
 }
 
-/// Asserts that each level of `violated` is broken and each of `satisfied` holds, in both families.
+/// Asserts that `txns` violates every level in `violated` and satisfies every level in `satisfied`, both as lists and
+/// as registers.
 #[track_caller]
 fn assert_levels(txns: &str, violated: &[Model], satisfied: &[Model]) {
     let analysis = analyze_list_append(&concurrent(txns));
@@ -82,7 +84,7 @@ fn g_single_read_skew() {
     let satisfied =
         [Model::MonotonicAtomicView, Model::MonotonicView, Model::MonotonicSnapshotRead, Model::CursorStability];
     assert_levels("rx,ry1 ax1,ay1", &violated, &satisfied);
-    // others publish what cycles show, and this one rules out no read atomicity to them
+    // Published results are based on cycles alone, and do not count this cycle against read atomicity.
     assert_eq!(analyze_list_append(&concurrent("rx,ry1 ax1,ay1")).verdict(Model::ReadAtomic), Verdict::VALID);
 }
 
@@ -103,7 +105,8 @@ fn g2_item_write_skew() {
 
 #[test]
 fn the_read_only_anomaly_satisfies_snapshot_isolation_but_not_serializability() {
-    // Fekete, O'Neil & O'Neil 2004: without the last one, the first precedes the second
+    // From Fekete, O'Neil & O'Neil (2004). Without the third transaction, the first can be serialized before the
+    // second.
     let violated = [Model::Serializable, Model::UpdateSerializable];
     assert_levels("rx,ry,ax1 ry,ay1 rx,ry1", &violated, &[Model::SnapshotIsolation]);
     assert_levels("rx,ry,ax1 ry,ay1", &[], &[Model::StrictSerializable]);

@@ -1,5 +1,5 @@
-//! Lists under `append` and `read`: every read shows the order of all appends before it, so that dependencies between
-//! transactions can be read off (Kingsbury & Alvaro, "Elle", VLDB 2020, section 4).
+//! Analyzes transactions that append to and read lists. Each read reveals the order of all earlier appends, so the
+//! dependencies between transactions can be inferred (Kingsbury & Alvaro, "Elle", VLDB 2020, section 4).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,10 +14,10 @@ use crate::finding::Finding;
 use crate::finding::transactions::TransactionAnomaly;
 use crate::{Checker, Evidence, History, Value, Verdict};
 
-/// Judges transactions of appends to lists and reads of them.
+/// Checks a history of list-append transactions against a consistency model.
 #[derive(Clone, Copy, Debug)]
 pub struct ListAppend {
-    /// The model that is claimed.
+    /// The model that the system claims to provide.
     pub expected: Model,
 }
 
@@ -49,7 +49,7 @@ impl Checker for ListAppend {
     }
 }
 
-/// All anomalies of a history of appends and reads.
+/// Finds the anomalies in a history of list-append transactions.
 pub fn analyze(history: &History) -> Analysis {
     analyze_with_findings(history, &mut Vec::new())
 }
@@ -78,7 +78,7 @@ fn analyze_with_findings(history: &History, findings: &mut Vec<Finding>) -> Anal
     let duplicates = lists.duplicate_appends();
     if let Some((_, problem)) = duplicates.first_key_value() {
         analysis.problem = Some(problem.clone());
-        // the other lists may still show a contradiction
+        // The lists without duplicate appends may still reveal an anomaly.
         let remaining_txns = txns.without_keys(&duplicates.into_keys().collect());
         analyze_dependencies(&Lists::new(&remaining_txns), &mut analysis, findings);
     } else {
@@ -111,40 +111,41 @@ fn analyze_dependencies(lists: &Lists<'_, '_>, analysis: &mut Analysis, findings
 pub(crate) struct Append<'h> {
     pub(crate) element: &'h Value,
     pub(crate) txn: u32,
-    /// Whether its transaction appended more to the same list.
+    /// Whether the same transaction later appended another element to this list.
     pub(crate) intermediate: bool,
-    /// Its place in the order of the list, if it was ever read.
+    /// The element's position in the list, or `None` if it is not part of the known order.
     pub(crate) position: Option<u32>,
 }
 
-/// What is known about one list.
+/// The appends, reads and inferred element order of one list.
 #[derive(Default)]
 pub(crate) struct List<'h> {
-    /// The appends, by element.
+    /// The appends, sorted by element.
     pub(crate) appends: Vec<Append<'h>>,
-    /// The answered reads.
+    /// The completed reads, as `(transaction, elements)`.
     pub(crate) reads: Vec<(u32, &'h [Value])>,
-    /// The longest read, or the only append if nothing was read.
+    /// The longest read. If no element was read and only one append can have happened, this holds that append's
+    /// element.
     pub(crate) longest: &'h [Value],
-    /// The elements in their order, each once, with who appended them.
+    /// The distinct elements in list order, each with the transaction that appended it, if any.
     pub(crate) order: Vec<(&'h Value, Option<u32>)>,
 }
 
-/// All lists.
+/// The lists of a history, indexed by key number.
 pub(crate) struct Lists<'t, 'h> {
     pub(crate) txns: &'t Txns<'h>,
     pub(crate) keys: Vec<List<'h>>,
 }
 
 impl<'h> List<'h> {
-    /// The append of an element.
+    /// Returns the append that added `element`, if any.
     pub(crate) fn find_append(&self, element: &Value) -> Option<&Append<'h>> {
         let index = self.appends.partition_point(|append| append.element < element);
         self.appends.get(index).filter(|append| append.element == element)
     }
 
     fn infer_order(&mut self, txns: &Txns) {
-        // of two appends of one element the one that may have happened comes first
+        // If an element was appended twice, sort the aborted append last so that lookups find the other one.
         self.appends.sort_by(|a, b| {
             let aborted = |append: &Append| txns.outcome(append.txn) == TxnOutcome::Aborted;
             a.element.cmp(b.element).then(aborted(a).cmp(&aborted(b)))
@@ -203,12 +204,13 @@ impl<'t, 'h> Lists<'t, 'h> {
         txn.filter(|txn| self.txns.outcome(*txn) != TxnOutcome::Aborted)
     }
 
-    /// The key as people read it.
+    /// Returns the original key for a key number.
     pub(crate) fn key(&self, key: usize) -> &Value {
         self.txns.keys[key]
     }
 
-    /// The lists in which reads can't tell two appends apart, each with the reason.
+    /// Returns the lists to which the same element was appended twice, each with an error message. Reads cannot
+    /// distinguish such appends.
     fn duplicate_appends(&self) -> BTreeMap<u32, String> {
         let find_duplicate = |(key_id, (key, list)): (u32, (usize, &List<'_>))| {
             let pair = list.appends.windows(2).find(|pair| {
@@ -221,7 +223,8 @@ impl<'t, 'h> Lists<'t, 'h> {
         (0..).zip(self.keys.iter().enumerate()).filter_map(find_duplicate).collect()
     }
 
-    /// Two transactions of one component that appended to one list what nobody read.
+    /// Describes two transactions in the same strongly connected component that both made unread appends to one list,
+    /// if there is such a pair.
     fn describe_unordered_appends(&self, component: &[u32]) -> Option<String> {
         self.keys.iter().enumerate().find_map(|(key, list)| {
             let unread = list.appends.iter().filter(|append| append.position.is_none());
@@ -249,7 +252,8 @@ impl<'t, 'h> Lists<'t, 'h> {
                 if let Some(writer) = self.unless_aborted(Some(append.txn)) {
                     graph.add_edge(writer, *reader, WR);
                 }
-                // a read in another order, or one that shows an element twice, did not miss what this one has next
+                // The next element in the order is an anti-dependency only if this read is a prefix of that order. That
+                // excludes reads with a different order or a repeated element.
                 let is_prefix_ending_at =
                     |position: &u32| *position as usize + 1 == read.len() && list.longest.starts_with(read);
                 if let Some(position) = append.position.filter(is_prefix_ending_at) {
@@ -267,7 +271,7 @@ impl<'t, 'h> Lists<'t, 'h> {
                 }
                 previous = writer;
             }
-            // what nobody read comes after all that somebody read
+            // Unread appends come after every element that was read.
             let unread = list.appends.iter().filter(|append| append.position.is_none());
             let unread: Vec<u32> = unread.filter_map(|append| self.unless_aborted(Some(append.txn))).collect();
             if let Some(previous) = previous {
@@ -279,7 +283,8 @@ impl<'t, 'h> Lists<'t, 'h> {
         }
     }
 
-    /// Looks for reads of one append of a transaction, and of another list without what the same transaction appended to it.
+    /// Finds fractured reads, in which a transaction sees one append of another transaction but misses that
+    /// transaction's append to a different list.
     fn find_fractured_reads(&self, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
         for (reader, _) in self.txns.outcomes().filter(|(_, outcome)| *outcome == TxnOutcome::Committed) {
             let external_reads = self.external_reads(reader);
@@ -308,7 +313,7 @@ impl<'t, 'h> Lists<'t, 'h> {
         }
     }
 
-    /// What a transaction read of each list before it appended to it.
+    /// Returns the first read of each list that `txn` made before appending to that list.
     fn external_reads(&self, txn: u32) -> BTreeMap<u32, &'h [Value]> {
         let (mut reads, mut written_keys) = (BTreeMap::new(), BTreeSet::new());
         for mop in self.txns.mops(txn) {
@@ -321,7 +326,7 @@ impl<'t, 'h> Lists<'t, 'h> {
         reads
     }
 
-    /// Why one transaction precedes another, in words.
+    /// Describes in words why one transaction must precede another.
     fn explain(&self, step: Dependency) -> String {
         let (a, b) = (self.txns.index(step.from), self.txns.index(step.to));
         for mop in self.txns.mops(step.to) {
@@ -350,7 +355,7 @@ impl<'t, 'h> Lists<'t, 'h> {
             if let (RW, Some(read)) = (step.kind, self.txns.mops(step.from).iter().find(read)) {
                 let observed_text =
                     if read.list().is_empty() { "as empty".to_owned() } else { format!("as {}", read.value) };
-                // Of several appends that no read shows, nobody knows which was the next one.
+                // If several appends were never read, it is unknown which of them came next.
                 let next_suffix = if known_position.is_some() { " next" } else { "" };
                 return format!(
                     "#{a} read {key} {observed_text}, without {}, which #{b} appended{next_suffix}",
@@ -366,7 +371,7 @@ fn elements<'h>(mop: &Mop<'h>) -> &'h [Value] {
     mop.value.as_list().unwrap_or(&[])
 }
 
-/// Evidence about single reads and writes of a key.
+/// Builds the evidence for an anomaly that involves individual reads and writes of one key.
 pub(crate) fn key_evidence(key: &Value, summary: String, mut operations: Vec<u64>, culprit: u64) -> Evidence {
     operations.sort_unstable();
     operations.dedup();

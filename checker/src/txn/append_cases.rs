@@ -1,4 +1,5 @@
-//! The anomalies of lists that need no cycle: they show in one read, or in one order of appends.
+//! Detects list anomalies that need no cycle search, because they show up in a single read or in one list's append
+//! order.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,14 +11,14 @@ use crate::Value;
 use crate::finding::Finding;
 use crate::finding::transactions::TransactionAnomaly;
 
-/// What a transaction must read next in a list, by what it did to it so far.
+/// A transaction's earlier operations on one list, which constrain its next read of that list.
 #[derive(Default)]
 struct ExpectedList<'h> {
-    /// The last read.
+    /// The result of the most recent read.
     last_read: Option<&'h [Value]>,
-    /// The appends since.
+    /// The elements appended since the most recent read.
     appended: Vec<&'h Value>,
-    /// Elements read so far that this transaction had not appended by then.
+    /// The elements that the transaction has read so far. Appending one of them later is a future read.
     read_elements: BTreeSet<&'h Value>,
 }
 
@@ -34,8 +35,8 @@ impl ExpectedList<'_> {
     }
 }
 
-/// Transactions that contradict themselves: reads that don't follow from the transaction's own earlier reads and
-/// appends, and reads of what it appended only later.
+/// Finds transactions that contradict themselves. A read must be consistent with the transaction's own earlier reads
+/// and appends, and must not return an element that the transaction appends later.
 pub(crate) fn internal(txns: &Txns, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
     for (txn, outcome) in txns.outcomes() {
         if outcome != TxnOutcome::Committed || txns.mops(txn).len() < 2 {
@@ -70,8 +71,8 @@ pub(crate) fn internal(txns: &Txns, analysis: &mut Analysis, findings: &mut Vec<
     }
 }
 
-/// What single reads of a list show: repeated elements, elements from nowhere, of aborted transactions, or from
-/// within one; and two reads that no one order explains.
+/// Checks each read of one list for duplicate elements, elements that were never appended, aborted appends and
+/// intermediate states. Also finds pairs of reads that disagree on the order.
 pub(crate) fn check_reads(lists: &Lists, key: usize, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
     let list = &lists.keys[key];
     let longest_defects = ReadDefects::find(list.longest, list, lists.txns);
@@ -117,7 +118,8 @@ fn check_intermediate_read(
     }
 }
 
-/// The first place of each fault in a read: reads that are prefixes share those of the longest.
+/// The position of the first invalid element of each kind in a read. Reads that are prefixes of the longest read reuse
+/// its result.
 struct ReadDefects {
     repeated: Option<usize>,
     garbage: Option<usize>,
@@ -165,8 +167,8 @@ impl ReadDefects {
     }
 }
 
-/// Answered appends on top of aborted ones. Appends of unknown fate in between may belong to either, so they are passed
-/// over.
+/// Finds committed appends that follow aborted appends. Indeterminate appends in between are skipped, because they may
+/// have either committed or aborted.
 pub(crate) fn check_dirty_updates(lists: &Lists, key: usize, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
     let mut aborted: Option<(u32, &Value)> = None;
     for (element, writer) in &lists.keys[key].order {

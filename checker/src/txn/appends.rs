@@ -1,5 +1,5 @@
-//! Whether plain transactions on lists are strictly serializable: a million of them in a few hundred megabytes. What is not is
-//! left to [`analyze`](super::analyze_list_append), which says why.
+//! A memory-efficient strict serializability check for simple list-append histories. A million transactions fit in a
+//! few hundred megabytes. Violations are explained separately by [`analyze`](super::analyze_list_append).
 
 use std::collections::BTreeSet;
 
@@ -9,12 +9,13 @@ use super::graph::{Builder, PROCESS, RW, Traversal, WR, WW};
 use crate::compact::HistorySize;
 use crate::hash::BuildWordHasher;
 
-/// Answered transactions that append to lists and read them, where all reads of a list show one order.
+/// A compact history of committed list-append transactions, in which all reads of a list agree on the order of its
+/// elements.
 #[derive(Clone, Debug, Default)]
 pub struct Appends {
     txns: Vec<Txn>,
     steps: Vec<Step>,
-    /// The numbers of the lists, and the longest read of each.
+    /// Maps each key to its index in `lists`, which holds the longest read of each list.
     list_ids: HashMap<i64, u32, BuildWordHasher>,
     lists: Vec<Vec<i64>>,
     element_count: usize,
@@ -25,7 +26,7 @@ struct Txn {
     process: u32,
     invoked_at: u32,
     completed_at: u32,
-    /// Where its steps begin.
+    /// The index of the transaction's first step in `steps`.
     first_step: u32,
 }
 
@@ -38,7 +39,7 @@ struct Step {
 #[derive(Clone, Copy, Debug)]
 enum StepKind {
     Append(i64),
-    /// So many elements were read.
+    /// A read that returned this many elements.
     Read(u32),
 }
 
@@ -46,15 +47,16 @@ fn to_u32(n: usize) -> u32 {
     u32::try_from(n).expect("a history in memory has fewer than 2^32 events")
 }
 
-/// Who appended what to a list.
+/// The transactions that appended to and read one list.
 #[derive(Default)]
 struct List {
-    /// The elements in order, each with its place.
+    /// The elements that were read, as `(element, position)`, sorted by element.
     positions: Vec<(i64, u32)>,
+    /// The transaction that appended the element at each position.
     writers: Vec<Option<u32>>,
-    /// What nobody read, with who appended it.
+    /// The appends that were never read, as `(element, transaction)`.
     unread: Vec<(i64, u32)>,
-    /// Who read so many elements as their last.
+    /// The reads, as `(number of elements read, transaction)`.
     readers: Vec<(u32, u32)>,
 }
 
@@ -64,7 +66,8 @@ impl Appends {
         txn_bytes + self.element_count * size_of::<i64>() + self.lists.len() * 64
     }
 
-    /// Begins a transaction; its steps come next. Positions are those of its events.
+    /// Starts a transaction. The steps added next belong to it. `invoked_at` and `completed_at` are event positions in
+    /// the history.
     pub(crate) fn begin(&mut self, process: u32, invoked_at: u32, completed_at: u32) {
         self.txns.push(Txn { process, invoked_at, completed_at, first_step: to_u32(self.steps.len()) });
     }
@@ -83,7 +86,7 @@ impl Appends {
         self.steps.push(Step { list, kind: StepKind::Append(element) });
     }
 
-    /// Notes a read; `None` if it shows another order than those before.
+    /// Records a read. Returns `None` if its element order conflicts with an earlier read.
     pub(crate) fn read(&mut self, key: i64, elements: &[i64]) -> Option<()> {
         let list = self.intern_list(key);
         let longest = &mut self.lists[list as usize];
@@ -98,7 +101,7 @@ impl Appends {
         Some(())
     }
 
-    /// How much was done.
+    /// Returns the size of the history.
     pub fn size(&self) -> HistorySize {
         let mut processes: Vec<u32> = self.txns.iter().map(|txn| txn.process).collect();
         processes.sort_unstable();
@@ -111,11 +114,14 @@ impl Appends {
         &self.steps[self.txns[txn].first_step as usize..end]
     }
 
-    /// The lists of all transactions that contradict themselves or each other: whoever leaves out the others finds the same
-    /// contradictions, for what lies on a cycle touches no other list. None if one order of whole transactions that keeps real time
-    /// explains every read. `None` where that is not known, or where nothing was read.
+    /// Returns the keys of all lists used by transactions that are internally inconsistent or part of a dependency
+    /// cycle. Analyzing only these lists finds the same anomalies, because no transaction in a cycle touches another
+    /// list.
+    ///
+    /// The set is empty if the history is strictly serializable. Returns `None` if this check cannot decide, or if the
+    /// history has no reads.
     pub fn anomalous_keys(self) -> Option<BTreeSet<i64>> {
-        // answers may come in another order than questions
+        // Transactions may complete in a different order than they were invoked.
         let has_reads = self.steps.iter().any(|step| matches!(step.kind, StepKind::Read(_)));
         let lists = self.index_lists().filter(|_| has_reads)?;
         let mut suspects: Vec<usize> = (0..self.txns.len()).filter(|txn| !self.is_consistent(*txn, &lists)).collect();
@@ -138,7 +144,8 @@ impl Appends {
         Some(self.list_ids.iter().filter(|(_, list)| lists.contains(list)).map(|(key, _)| *key).collect())
     }
 
-    /// The lists with who appended and read what; `None` where an element is there twice, or from nowhere.
+    /// Finds the writers and readers of each list. Returns `None` if an element is duplicated, or was read but never
+    /// appended.
     fn index_lists(&self) -> Option<Vec<List>> {
         let mut lists: Vec<List> = self
             .lists
@@ -173,7 +180,8 @@ impl Appends {
         lists.iter().all(is_well_formed).then_some(lists)
     }
 
-    /// Whether a transaction reads what follows from its own steps, and nobody's work by half.
+    /// Returns whether each read of `txn` is consistent with the transaction's own earlier steps, and sees no
+    /// intermediate state of another transaction.
     fn is_consistent(&self, txn: usize, lists: &[List]) -> bool {
         let steps = self.steps(txn);
         steps.iter().enumerate().all(|(index, step)| {
@@ -189,11 +197,12 @@ impl Appends {
                 StepKind::Read(length) => Some(length as usize == prefix_len),
                 StepKind::Append(_) => None,
             });
-            // what another transaction appended last there must be all of its work
+            // If the read ends with another transaction's element, it must include all of that transaction's appends to
+            // this list.
             let is_intermediate =
                 length > 0 && length < order.len() && list.writers[length - 1] == list.writers[length];
             let ends_with_own_append = length > 0 && list.writers[length - 1] == Some(to_u32(txn));
-            // its own element, which it appends only later
+            // The read ends with an element that this transaction appends only later.
             let is_future_read = ends_with_own_append && own_appends.is_empty() && matches_previous_read.is_none();
             !is_future_read
                 && matches_previous_read.unwrap_or(true)
@@ -209,7 +218,8 @@ impl List {
         self.positions.get(index).filter(|(other, _)| *other == element).map(|(_, position)| *position as usize)
     }
 
-    /// Whether the writer of the last of so many elements also appended what nobody read.
+    /// Returns whether a read of `length` elements reaches the end of the known order, and the writer of its last
+    /// element also made an unread append.
     fn last_writer_has_unread_append(&self, length: usize) -> bool {
         length == self.writers.len()
             && length > 0

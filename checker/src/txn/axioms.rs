@@ -1,22 +1,27 @@
-//! What each level that needs no search adds to the order of sessions and reads (Biswas & Enea, OOPSLA 2019, figure 2): `force` is
-//! told of each write that has to come before the one that somebody read.
+//! The ordering axioms of the isolation levels that can be checked without a search (Biswas & Enea, OOPSLA 2019, figure
+//! 2). Each level adds constraints to the session order and the write-read order.
+//!
+//! Each method calls `force(writer, reader, read)` for every `writer` that must commit before the write that `read`
+//! observed.
 
 use super::graph::{Builder, WR};
 use super::session::{Read, Sessions};
 use crate::Cause;
 
-/// The transactions of a session that write one key, each with its place there.
+/// A session's index and its transactions that write one key, as `(position in session, transaction)`.
 type SessionWrites = (usize, Vec<(u32, u32)>);
 
-/// No transaction, and no read.
+/// The sentinel for a missing transaction or read.
 const NONE: u32 = u32::MAX;
 
 impl Sessions {
-    /// Whoever a transaction has read from comes before what it reads later.
+    /// Applies the read committed axiom: once a transaction has read from a writer, its later reads must not return
+    /// versions older than that writer's.
     pub(super) fn read_committed(&self, add_constraint: &mut impl FnMut(u32, u32, &Read)) {
-        // of each key the reader that read it last, and where
+        // For each key, the last transaction that read it and the index of that read.
         let mut last_read = vec![(NONE, 0); self.key_count];
-        // for each key the writers of it among those read so far; only the newest since it was last read matter
+        // For each key, the already observed transactions that write it. Only those observed since the last read of the
+        // key matter.
         let mut pending: Vec<Vec<u32>> = vec![Vec::new(); self.key_count];
         let mut last_observed_by = vec![NONE; self.is_present.len()];
         for txn in self.present_txns() {
@@ -38,18 +43,20 @@ impl Sessions {
                         pending[*key as usize].push(from);
                     }
                 }
-                // what was read now comes before what is read of this key next
+                // The version that was just read must not be newer than the next version read from this key.
                 pending[read.key as usize].clear();
                 pending[read.key as usize].extend(is_read_later(read.key).then_some(from));
             }
         }
     }
 
-    /// Whoever a transaction reads from, or follows in its session, comes before what it reads of another writer.
+    /// Applies the read atomic axiom: a transaction must see all writes of the transactions that it reads from or
+    /// follows in its session.
     pub(super) fn read_atomic(&self, add_constraint: &mut impl FnMut(u32, u32, &Read)) {
-        // of each key the reader that read it last, and where; and where it read the key of each of its reads before that
+        // `last_read` holds, for each key, the last transaction that read it and the index of that read.
+        // `previous_read` links each read to the same transaction's previous read of that key.
         let (mut last_read, mut previous_read) = (vec![(NONE, NONE); self.key_count], Vec::new());
-        // the session's last writer of each key stands for those before it
+        // Only the session's last writer of each key is needed, because the earlier writers precede it.
         let mut last_writer = vec![(NONE, NONE); self.key_count];
         let mut last_observed_by = vec![NONE; self.is_present.len()];
         for (session, members) in (0..).zip(&self.txns_by_session) {
@@ -86,8 +93,10 @@ impl Sessions {
         }
     }
 
-    /// Whoever happened before a transaction comes before what it reads of another writer: for each session only its
-    /// last writer of the key that happened before, found by vector clocks.
+    /// Applies the causal axiom: a transaction must see all writes of the transactions that happened before it. Only
+    /// the last such writer of a key in each session needs a constraint, and vector clocks identify that writer.
+    ///
+    /// Returns an error if the vector clocks would use too much memory.
     pub(super) fn causal(&self, add_constraint: &mut impl FnMut(u32, u32, &Read)) -> Result<(), Cause> {
         const MAX_CLOCK_ENTRIES: usize = 400_000_000;
         let session_count = self.txns_by_session.len();
@@ -125,13 +134,14 @@ impl Sessions {
             }
             for read in &self.reads[txn] {
                 for (session, members) in &writers[read.key as usize] {
-                    // what happened before the write that was read is known to precede it
+                    // Transactions that happened before the observed write are already known to precede it.
                     let already_ordered = read.from.map_or(0, |from| clocks[from as usize * session_count + session]);
                     if clock[*session] <= already_ordered {
                         continue;
                     }
                     let visible_count = members.partition_point(|(index, _)| *index <= clock[*session]);
-                    // the session's order carries it over to earlier writers, but the one read from may be the last
+                    // Session order extends the constraint to earlier writers. Skip the observed writer, which may
+                    // itself be the last one.
                     let last = members[..visible_count].iter().rev().find(|(_, writer)| Some(*writer) != read.from);
                     if let Some((_, writer)) = last.filter(|(index, _)| *index > already_ordered) {
                         add_constraint(*writer, txn, read);
@@ -143,7 +153,8 @@ impl Sessions {
         Ok(())
     }
 
-    /// The transactions in an order that keeps sessions and reads, if there is one.
+    /// Returns the transactions in a topological order of the session and write-read edges, or `None` if those edges
+    /// form a cycle.
     fn causal_order(&self) -> Option<Vec<u32>> {
         let mut graph = Builder::new(self.is_present.len());
         let mut in_degree = vec![0u32; self.is_present.len()];

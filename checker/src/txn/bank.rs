@@ -1,38 +1,39 @@
-//! Bank accounts: transfers move money, so every snapshot has the same total, no balance is negative or missing, and no
-//! account appears that the first snapshot did not show.
+//! Checks the bank workload. Transfers only move money, so every snapshot must have the same total. No balance may be
+//! negative or missing, and no account may appear that was not in the first snapshot.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker: `read` answers a map from account to balance, or the balances in a list; `transfer` is not looked at.
+/// Checks the snapshots in a bank history. A `read` returns either a map from account to balance or a list of balances.
+/// `transfer` operations are ignored.
 #[derive(Clone, Debug, Default)]
 pub struct Bank {
-    /// The total that every snapshot must have; that of the first one if not given.
+    /// The total that every snapshot must have. Defaults to the total of the first snapshot.
     pub total: Option<i64>,
-    /// The accounts that there are; those of the first snapshot if not given.
+    /// The accounts that exist. Defaults to the accounts in the first snapshot.
     pub accounts: Option<BTreeSet<Value>>,
     /// Whether accounts may be overdrawn.
     pub allow_negative: bool,
 }
 
-/// As many accounts can be described by their first and last.
+/// The maximum number of accounts in a range such as `0..9`.
 const MAX_ACCOUNTS: i64 = 1_000_000;
 
-/// What a snapshot shows.
+/// A summary of the balances returned by one read.
 #[derive(Default)]
 struct Snapshot<'h> {
     accounts: BTreeSet<&'h Value>,
     total: i128,
-    /// The first account below zero, with its balance.
+    /// The first account with a negative balance, and that balance.
     first_negative: Option<(&'h Value, i64)>,
-    /// The first account without a balance.
+    /// The first account whose balance is nil.
     first_nil_account: Option<&'h Value>,
 }
 
 impl<'h> Snapshot<'h> {
-    /// Reads an answer; the `Err` says why it is no snapshot.
+    /// Parses the response to a read. Returns the reason if the response is not a valid snapshot.
     fn parse(response: &'h Value) -> Result<Snapshot<'h>, String> {
         let mut snapshot = Snapshot::default();
         for (account, balance) in response.as_map().ok_or_else(|| format!("{response} is not a map of balances"))? {
@@ -51,17 +52,17 @@ impl<'h> Snapshot<'h> {
     }
 }
 
-/// What every snapshot is held against.
+/// The total and accounts that every snapshot is checked against.
 struct Expected<'h> {
     total: i128,
-    /// The snapshot that shows it, where it was not given.
+    /// The index of the read that established the total, or `None` if the total was configured.
     established_by: Option<u64>,
     accounts: BTreeSet<&'h Value>,
 }
 
 impl Bank {
-    /// The bank of a description as it is published: nothing, a total, or `{:total-amount 100, :accounts 0..9,
-    /// :negative-balances? true}`. `None` if it is none of these.
+    /// Parses the model parameters that accompany published histories. `text` is empty, a total, or a map such as
+    /// `{:total-amount 100, :accounts 0..9, :negative-balances? true}`. Returns `None` for any other input.
     pub(crate) fn from_description(text: &str) -> Option<Bank> {
         let mut bank = Bank::default();
         let text = text.trim();
@@ -82,7 +83,7 @@ impl Bank {
                     let (first, last) = value.split_once("..")?;
                     let (first, last): (i64, i64) = (first.parse().ok()?, last.parse().ok()?);
                     let is_within_limit = last.checked_sub(first).is_some_and(|size| size < MAX_ACCOUNTS);
-                    // JSON has no keys but strings
+                    // Accept each account as a string too, because JSON keys are always strings.
                     let int_and_string_keys =
                         |account: i64| [Value::Int(account), Value::from(account.to_string().as_str())];
                     bank.accounts =
@@ -94,7 +95,7 @@ impl Bank {
         rest.is_empty().then_some(bank)
     }
 
-    /// The worst that is wrong with a snapshot: its name, and the sentence.
+    /// Returns the name and summary of the most severe anomaly in a snapshot, if any.
     fn find_anomaly(
         &self,
         read_index: u64,
@@ -171,7 +172,7 @@ impl Checker for Bank {
     }
 }
 
-/// Balances in a list are those of the accounts 0, 1, 2, …
+/// Converts a list of balances to a map with the accounts 0, 1, 2, and so on. Other values are returned unchanged.
 fn balances_by_account(response: &Value) -> Cow<'_, Value> {
     match response {
         Value::List(balances) => Cow::Owned(Value::map((0..).map(Value::Int).zip(balances.iter().cloned()))),

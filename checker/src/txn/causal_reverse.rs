@@ -1,27 +1,29 @@
-//! Writes that become visible in the reverse of their order: who sees a write sees all that was acknowledged before it began,
-//! as strict serializability demands and serializability does not. After Jepsen's `causal-reverse`, and its `comments`, where
-//! a correction may not be read without the comment that it corrects.
+//! Detects writes that become visible in reverse order. A read that sees a write must also see every write that was
+//! acknowledged before that write began. Strict serializability requires this, but serializability does not.
 //!
-//! It reads events, not operations, so that fragments of histories can be judged too.
+//! Based on Jepsen's `causal-reverse` test and its `comments` workload, in which a correction must not be visible
+//! without the comment that it corrects.
+//!
+//! The checker works on events rather than paired operations, so it can also check fragments of histories.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{Actor, Checker, Event, Evidence, History, Kind, Value, Verdict};
 
-/// The checker: `write` takes a value, each another, and `read` answers all that were written.
+/// Checks for causal reversal. Each `write` adds a unique value, and `read` returns all values that have been written.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct CausalReverse;
 
-/// What is known of the writes.
+/// The invocations and acknowledgments of the writes in a history.
 #[derive(Default)]
 struct Writes<'h> {
-    /// The acknowledged values in the order of their answers.
+    /// The acknowledged values, in order of acknowledgment.
     acknowledged: Vec<&'h Value>,
-    /// Each value's invocation, and how many were acknowledged before it.
+    /// For each value, the index of its invocation and the number of writes acknowledged before that invocation.
     invocations: BTreeMap<&'h Value, (u64, usize)>,
 }
 
-/// A read that was answered: where it was invoked, and the answer.
+/// A successful read, as `(invocation index, returned value)`.
 type Read<'h> = (u64, &'h Value);
 
 fn writes_and_reads(history: &History) -> (Writes<'_>, Vec<Read<'_>>) {
@@ -34,7 +36,7 @@ fn writes_and_reads(history: &History) -> (Writes<'_>, Vec<Read<'_>>) {
                 pending_writes.insert(process, value);
                 writes.invocations.insert(value, (*index, writes.acknowledged.len()));
             }
-            // an answer may leave out what it answers
+            // A completion may omit the written value. In that case, use the value from the invocation.
             ("write", Kind::Ok) => {
                 writes.acknowledged.push(pending_writes.remove(process).filter(|_| value.is_nil()).unwrap_or(value));
             }
@@ -47,7 +49,8 @@ fn writes_and_reads(history: &History) -> (Writes<'_>, Vec<Read<'_>>) {
 }
 
 impl Writes<'_> {
-    /// A write that is missing in what was read, though it was acknowledged before one began that is there.
+    /// Finds a write that is missing from `observed_values` even though it was acknowledged before one of the writes in
+    /// `observed_values` began.
     fn find_reversal(&self, read_index: u64, observed_values: &[Value]) -> Option<Evidence> {
         let observed_invocations =
             observed_values.iter().filter_map(|value| Some((self.invocations.get(value)?, value)));

@@ -1,14 +1,14 @@
-//! The cycles of a dependency graph: for each anomaly and each component of the graph a shortest one.
+//! Finds a shortest cycle for each anomaly in each strongly connected component of a dependency graph.
 //!
-//! That there is a cycle of a kind is decided by components alone, in linear time. The shortest is looked for from
-//! each edge that the kind needs, within a bound on the edges looked at.
+//! The components alone decide whether a cycle of a given kind exists, in linear time. The search for the shortest
+//! cycle starts from each edge of the kind that the anomaly requires, and visits a bounded number of edges.
 
 use std::collections::BTreeMap;
 
 use super::graph::{Graph, PROCESS, PathFinder, REALTIME, RW, Traversal, WR, WW};
 use super::model::{Anomaly, Scope};
 
-/// One dependency between two transactions.
+/// A dependency edge between two transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Dependency {
     pub(crate) from: u32,
@@ -16,22 +16,23 @@ pub(crate) struct Dependency {
     pub(crate) kind: u8,
 }
 
-/// A closed walk; each step starts where the one before it ends.
+/// A sequence of dependencies in which each starts where the previous one ends, and the last leads back to the first.
 pub(crate) type Cycle = Vec<Dependency>;
 
-/// What was found.
+/// The result of a cycle search.
 #[derive(Default)]
 pub(crate) struct CycleSearchResult {
-    /// The cycles of each anomaly, the shortest first, at most [`MAX_EXAMPLES`].
+    /// Up to [`MAX_EXAMPLES`] cycles for each anomaly, shortest first.
     pub(crate) cycles: BTreeMap<Anomaly, Vec<Cycle>>,
-    /// Whether the bound kept it from looking everywhere: then more kinds may be there, but never where none was found.
+    /// Whether a limit ended the search early. If so, other kinds of cycles may exist. This never happens in a graph
+    /// without cycles.
     pub(crate) truncated: bool,
 }
 
-/// How many cycles of an anomaly are kept.
+/// The maximum number of examples kept for each anomaly.
 pub(crate) const MAX_EXAMPLES: usize = 8;
 
-/// All cycles' kinds in `graph`.
+/// Finds examples of every kind of cycle in `graph`.
 pub(crate) fn find(graph: &Graph) -> CycleSearchResult {
     let mut result = CycleSearchResult::default();
     let (component, sizes) = graph.components(Traversal { mask: u8::MAX, no_adjacent_rw: false });
@@ -57,15 +58,17 @@ pub(crate) fn find(graph: &Graph) -> CycleSearchResult {
     result
 }
 
-/// A short cycle, if there is any.
+/// Returns the shortest of the cycles that the search finds, or `None` if `graph` is acyclic.
 pub(crate) fn shortest(graph: &Graph) -> Option<Cycle> {
     find(graph).cycles.into_values().flatten().min_by_key(Vec::len)
 }
 
-/// How many of the writes that one read missed are looked at for walks with a single such step; walks with several are
-/// found without this bound, and rule out the same models but one.
+/// The maximum number of missed writes examined per read when searching for cycles with a single anti-dependency.
+/// Cycles with several anti-dependencies are found without this limit, and they rule out all but one of the same
+/// models.
 const MAX_MISSED_WRITES: usize = 64;
 
+/// A cycle search within one strongly connected component.
 struct Search<'g> {
     graph: &'g Graph,
     nodes: &'g [u32],
@@ -88,7 +91,8 @@ impl Search<'_> {
         }
     }
 
-    /// Edges of some kind out of transactions, with their ends' places in this walk.
+    /// Returns the edges of the given `kinds` that start at a transaction, each with the states of its endpoints in
+    /// `walk`.
     fn edges(&self, walk: Traversal, kinds: u8) -> Vec<(Dependency, u32, u32)> {
         let mut edges = Vec::new();
         for from in 0..self.graph.txn_count {
@@ -102,7 +106,7 @@ impl Search<'_> {
         edges
     }
 
-    /// A closed walk through each edge of these kinds that lies inside a component.
+    /// Searches for a cycle through each edge of the given `kinds` that lies inside a strongly connected component.
     fn find_cycles(&mut self, walk: Traversal, kinds: u8, target_anomaly: Anomaly) {
         let (component, _) = self.graph.components(walk);
         let mut edges = self.edges(walk, kinds);
@@ -110,9 +114,10 @@ impl Search<'_> {
         self.close_cycles(walk, &edges, target_anomaly, &component);
     }
 
-    /// A closed walk through each read that missed a write and otherwise without such reads.
+    /// Searches for G-single cycles, which contain exactly one anti-dependency.
     fn find_single_rw_cycles(&mut self, walk: Traversal, scope: Scope) {
-        // a walk with one such edge is one without two in a row, so that only edges inside those components matter
+        // A cycle with one anti-dependency has no two adjacent ones, so only edges inside the components of that walk
+        // matter.
         let nonadjacent_walk = Traversal { mask: walk.mask | RW, no_adjacent_rw: true };
         let (component, _) = self.graph.components(nonadjacent_walk);
         let mut edges = self.edges(nonadjacent_walk, RW);
@@ -120,7 +125,7 @@ impl Search<'_> {
         for (step, from, to) in &mut edges {
             (*from, *to) = (step.from, step.to);
         }
-        // edges into auxiliary nodes go on as reads that missed a write until they reach a transaction
+        // An anti-dependency that enters an auxiliary node continues until it reaches a transaction.
         let mut expanded_edges = Vec::new();
         for edge in edges {
             let (targets, is_complete) = self.expand_edge(edge);
@@ -134,7 +139,8 @@ impl Search<'_> {
         self.close_cycles(walk, &expanded_edges, Anomaly::GSingle(scope), &[]);
     }
 
-    /// The transactions that an edge leads to through auxiliary nodes, and whether these are all.
+    /// Expands an edge into one edge for each transaction that it reaches through auxiliary nodes. The flag is `false`
+    /// if the list was truncated.
     fn expand_edge(&self, (step, from, to): (Dependency, u32, u32)) -> (Vec<(Dependency, u32, u32)>, bool) {
         let (mut targets, mut stack) = (Vec::new(), vec![to]);
         while let Some(node) = stack.pop() {
@@ -150,6 +156,7 @@ impl Search<'_> {
         (targets, true)
     }
 
+    /// Completes each of `edges` to a cycle with a shortest path back, and keeps the shortest cycle of each anomaly.
     fn close_cycles(
         &mut self,
         walk: Traversal,
@@ -180,7 +187,7 @@ impl Search<'_> {
         }
     }
 
-    /// The steps between transactions, with auxiliary nodes left out.
+    /// Converts an edge and a path back to its source into dependencies between transactions, omitting auxiliary nodes.
     fn build_cycle(&self, walk: Traversal, first: Dependency, path: &[(u32, u8)]) -> Cycle {
         let original_node = |node: u32| self.nodes[node as usize];
         let mut cycle = Vec::new();
@@ -202,7 +209,7 @@ impl Search<'_> {
     }
 }
 
-/// The anomaly that a cycle is.
+/// Returns the anomaly that `cycle` represents, if any.
 pub(crate) fn classify(cycle: &[Dependency]) -> Option<Anomaly> {
     let has_kind = |kind| cycle.iter().any(|step| step.kind == kind);
     let scope = match (has_kind(REALTIME), has_kind(PROCESS)) {

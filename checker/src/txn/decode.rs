@@ -1,70 +1,71 @@
-//! Transactions out of operations: micro-operations `[f k v]` (Jepsen's `jepsen.txn`), with keys as small numbers.
+//! Decodes operations into transactions of `[f k v]` micro-operations, as in Jepsen's `jepsen.txn`. Keys are replaced
+//! by small integers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use crate::{History, Operation, Outcome, Value};
 
-/// What became of a transaction.
+/// The outcome of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TxnOutcome {
-    /// It was answered.
+    /// The transaction completed successfully.
     Committed,
-    /// It surely had no effect.
+    /// The transaction definitely had no effect.
     Aborted,
-    /// Nobody knows.
+    /// The transaction may or may not have taken effect.
     Indeterminate,
 }
 
-/// One read or write inside a transaction.
+/// A micro-operation: one read or write inside a transaction.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Mop<'h> {
-    /// Whether it writes or appends.
+    /// Whether this is a write or append, rather than a read.
     pub(crate) is_write: bool,
-    /// Its key, by [`Txns::keys`].
+    /// The index of the key in [`Txns::keys`].
     pub(crate) key: u32,
-    /// What was written or read; a read that nobody saw the answer of is not decoded at all.
+    /// The value that was written or read. Reads in transactions that did not commit are not decoded.
     pub(crate) value: &'h Value,
 }
 
 impl Mop<'_> {
-    /// The elements of a list that was read; no value is the empty list.
+    /// Returns the elements of the list that was read. Nil counts as an empty list.
     pub(crate) fn list(&self) -> &[Value] {
         self.value.as_list().unwrap_or(&[])
     }
 }
 
-/// One transaction.
+/// A decoded transaction.
 #[derive(Clone, Debug)]
 pub(crate) struct Txn {
-    /// The index of its invocation.
+    /// The history index of the invocation.
     pub(crate) index: u64,
-    /// Its process.
+    /// The process that ran the transaction.
     pub(crate) process: u64,
-    /// What became of it.
+    /// Whether the transaction committed.
     pub(crate) outcome: TxnOutcome,
-    /// Position of the invocation in the history.
+    /// The position of the invocation in the history.
     pub(crate) invoked_at: usize,
-    /// Position of the answer, if it was answered.
+    /// The position of the completion in the history, if the transaction committed.
     pub(crate) completed_at: Option<usize>,
     mops: Range<usize>,
 }
 
-/// All transactions of a history, in the order of their invocations.
+/// All transactions of a history, in invocation order.
 #[derive(Debug, Default)]
 pub(crate) struct Txns<'h> {
-    /// The transactions.
+    /// The transactions, indexed by transaction number.
     pub(crate) all: Vec<Txn>,
-    /// The keys, by number.
+    /// The original keys, indexed by key number.
     pub(crate) keys: Vec<&'h Value>,
-    /// What a writing micro-operation is called.
+    /// The name of the micro-operation that writes, such as `w` or `append`.
     pub(crate) write_name: &'static str,
     mops: Vec<Mop<'h>>,
 }
 
 impl<'h> Txns<'h> {
-    /// Decodes `history`, where `write_name` is the name of the writing micro-operation. An `Err` says which operation
-    /// is no transaction of reads and writes.
+    /// Decodes `history`. `write_name` is the name of the micro-operation that writes. Returns an error that identifies
+    /// the operation if one is not a transaction of reads and writes.
     pub(crate) fn decode(history: &'h History, write_name: &'static str) -> Result<Txns<'h>, String> {
         let operations = history.operations().map_err(|error| error.to_string())?;
         let mut txns = Txns { write_name, ..Txns::default() };
@@ -82,7 +83,8 @@ impl<'h> Txns<'h> {
         keys: &mut BTreeMap<&'h Value, u32>,
     ) -> Result<(), String> {
         let (outcome, value) = match operation.outcome() {
-            // a refusal says that the transaction did not happen, and a transaction has no single state to show
+            // A refusal means that the transaction did not happen. It reveals nothing else, because a transaction has
+            // no single state to report.
             Outcome::Ok(response) if response.as_refused().is_some() => {
                 (TxnOutcome::Aborted, &operation.invocation.value)
             }
@@ -100,7 +102,7 @@ impl<'h> Txns<'h> {
             let Some((is_write, key, value)) = parse_mop(item, write_name) else {
                 return Err(format!("#{index} contains {item}, which is neither [r k v] nor [{write_name} k v]"));
             };
-            // what a transaction without an answer read is unknown
+            // The read results of a transaction that did not commit are unknown.
             if !is_write && outcome != TxnOutcome::Committed {
                 continue;
             }
@@ -122,12 +124,12 @@ impl<'h> Txns<'h> {
         Ok(())
     }
 
-    /// No transactions yet, on these keys.
+    /// Creates an empty set of transactions over `keys`.
     pub(super) fn with_keys(keys: Vec<&'h Value>) -> Txns<'h> {
         Txns { keys, write_name: "w", ..Txns::default() }
     }
 
-    /// Adds an answered transaction, which is an operation of its own in the history.
+    /// Adds a committed transaction, numbered as if it were the next operation of a sequential history.
     pub(super) fn push_committed(&mut self, process: u64, mops: impl Iterator<Item = Mop<'h>>) {
         let (start, position) = (self.mops.len(), 2 * self.all.len());
         self.mops.extend(mops);
@@ -141,7 +143,7 @@ impl<'h> Txns<'h> {
         });
     }
 
-    /// The same without what is done to some keys.
+    /// Returns a copy without the micro-operations on `keys`.
     pub(crate) fn without_keys(&self, keys: &BTreeSet<u32>) -> Txns<'h> {
         let mut filtered =
             Txns { all: self.all.clone(), keys: self.keys.clone(), write_name: self.write_name, mops: Vec::new() };
@@ -153,32 +155,33 @@ impl<'h> Txns<'h> {
         filtered
     }
 
-    /// The micro-operations of a transaction, in order.
+    /// Returns the micro-operations of `txn`, in order.
     pub(crate) fn mops(&self, txn: u32) -> &[Mop<'h>] {
         &self.mops[self.all[txn as usize].mops.clone()]
     }
 
-    /// The numbers of the transactions, with what became of them.
+    /// Returns the number and outcome of each transaction.
     pub(crate) fn outcomes(&self) -> impl Iterator<Item = (u32, TxnOutcome)> + '_ {
         (0..).zip(self.all.iter().map(|txn| txn.outcome))
     }
 
-    /// What became of one.
+    /// Returns the outcome of `txn`.
     pub(crate) fn outcome(&self, txn: u32) -> TxnOutcome {
         self.all[txn as usize].outcome
     }
 
-    /// The index by which evidence names it.
+    /// Returns the history index of `txn`, which identifies it in evidence.
     pub(crate) fn index(&self, txn: u32) -> u64 {
         self.all[txn as usize].index
     }
 
-    /// Whether any answered transaction reads.
+    /// Returns whether any committed transaction contains a read.
     pub(crate) fn has_reads(&self) -> bool {
         self.mops.iter().any(|mop| !mop.is_write)
     }
 }
 
+/// Parses a micro-operation into `(is_write, key, value)`.
 fn parse_mop<'h>(item: &'h Value, write_name: &str) -> Option<(bool, &'h Value, &'h Value)> {
     static NIL: Value = Value::Nil;
     match item.as_list()? {

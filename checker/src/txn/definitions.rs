@@ -1,67 +1,70 @@
-//! What each level forbids, held against transactions whose versions have a known order.
+//! Defines what each isolation level forbids, and checks transactions with a known version order against those
+//! definitions.
 //!
-//! `ww` leads from the writer of a version to that of the next, `wr` to whoever read it, `rw` from a reader to the writer of the
-//! next version, which the reader missed. A transaction *misses* a write if it read an older version of the key.
+//! A `ww` edge leads from the writer of a version to the writer of the next version. A `wr` edge leads from the writer
+//! of a version to its reader. An `rw` edge leads from the reader of a version to the writer of the next version. A
+//! transaction *misses* a write if it read an older version of that key.
 //!
-//! | level | no order of versions may have | source |
+//! | Level | Forbids | Source |
 //! |---|---|---|
-//! | `read-uncommitted` | a cycle of `ww` | Adya 1999, PL-1 |
-//! | `read-committed` | a cycle of `ww`, `wr`; a read of what was aborted or overwritten at once | Adya, PL-2 |
-//! | `monotonic-atomic-view` | a read that misses a write of whom the transaction had read from before | Bailis et al. 2014 |
-//! | `monotonic-view` | the same of all on whom something depended that the transaction had read or overwritten before | Adya, PL-2L |
-//! | `monotonic-snapshot-read` | reads that lie at no point of one order of all commits, each at a later one | Adya, PL-MSR |
-//! | `cursor-stability` | a write over a version that came after what its transaction had read | Adya, PL-CS |
-//! | `consistent-view`, `forward-consistent-view` | a cycle with one `rw` | Adya, PL-2+ and PL-FCV, where no start of a transaction is known |
-//! | `parallel-snapshot-isolation` | the same | Cerone, Bernardi & Gotsman 2015; Cerone & Gotsman 2018 |
-//! | `read-atomic` | a read that misses a write of whom the transaction read from | Cerone et al.; Biswas & Enea 2019 |
-//! | `update-atomic` | the same, also of whose writes it overwrote | Cerone et al. |
-//! | `causal` | the same of all that happened before, each process's order included | Biswas & Enea; Cerone et al. |
-//! | `prefix` | a cycle in which each `rw` follows a `wr` | Cerone, Gotsman & Yang 2017 |
-//! | `snapshot-isolation` | a cycle without two `rw` in a row | Cerone & Gotsman 2018 |
-//! | `update-serializable` | a cycle of transactions of which all but one write | Adya, PL-3U |
-//! | `repeatable-read`, `serializable` | any cycle; they differ in predicates, which no history here has | Adya, PL-2.99 and PL-3 |
+//! | `read-uncommitted` | A cycle of `ww` edges | Adya 1999, PL-1 |
+//! | `read-committed` | A cycle of `ww` and `wr` edges, or a read of an aborted or intermediate version | Adya, PL-2 |
+//! | `monotonic-atomic-view` | Missing a write of a transaction that the reader has already read from | Bailis et al. 2014 |
+//! | `monotonic-view` | Missing a write on which a version that the reader already read or overwrote depends | Adya, PL-2L |
+//! | `monotonic-snapshot-read` | Reads that cannot be placed at successive points of one commit order | Adya, PL-MSR |
+//! | `cursor-stability` | Overwriting a version that is newer than the version the transaction read | Adya, PL-CS |
+//! | `consistent-view`, `forward-consistent-view` | A cycle with exactly one `rw` edge | Adya, PL-2+ and PL-FCV, without start times |
+//! | `parallel-snapshot-isolation` | A cycle with exactly one `rw` edge | Cerone, Bernardi & Gotsman 2015; Cerone & Gotsman 2018 |
+//! | `read-atomic` | Missing a write of any transaction that the reader reads from | Cerone et al.; Biswas & Enea 2019 |
+//! | `update-atomic` | Missing a write of any transaction that the reader reads from or overwrites | Cerone et al. |
+//! | `causal` | Missing a write that happened before, including by process order | Biswas & Enea; Cerone et al. |
+//! | `prefix` | A cycle in which each `rw` edge follows a `wr` edge | Cerone, Gotsman & Yang 2017 |
+//! | `snapshot-isolation` | A cycle without two adjacent `rw` edges | Cerone & Gotsman 2018 |
+//! | `update-serializable` | A cycle with at most one read-only transaction | Adya, PL-3U |
+//! | `repeatable-read`, `serializable` | Any cycle. The two differ only for predicates, which these histories lack. | Adya, PL-2.99 and PL-3 |
 //!
-//! `strong-session-…` adds the order of each process to `ww`, `strong-…` and `strict-serializable` real time. All but the levels
-//! up to read committed also demand that a transaction reads back what it wrote.
+//! The `strong-session-*` levels add process order to `ww`. The other `strong-*` levels and `strict-serializable` add
+//! real-time order. Every level above read committed also requires a transaction to read its own writes.
 
 use std::collections::BTreeMap;
 
 use super::model::{Model, Scope};
 use super::relation::Relation;
 
-/// A read of another transaction's version, or of the initial one.
+/// A read of another transaction's version, or of the initial version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Read {
     pub(crate) key: u32,
+    /// The transaction that wrote the version, or `None` for the initial version.
     pub(crate) from: Option<usize>,
-    /// Its place in the transaction.
+    /// The position of the read within its transaction.
     pub(crate) position: usize,
 }
 
-/// Some transactions, with every order that is known between them.
+/// A subset of a history's transactions, with all known ordering between them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Subhistory {
-    /// In the order in which each read.
+    /// The reads of each transaction, in execution order.
     pub(crate) reads: Vec<Vec<Read>>,
-    /// The keys that each wrote, with the place of the first write.
+    /// The keys that each transaction wrote, with the position of the first write to each key.
     pub(crate) writes: Vec<BTreeMap<u32, usize>>,
-    /// The writers of each key, in the order of their versions.
+    /// The writers of each key, in version order.
     pub(crate) versions: BTreeMap<u32, Vec<usize>>,
-    /// Which come before which by the order that the levels keep, as pairs.
+    /// The `(earlier, later)` pairs in the process or real-time order that the levels being checked must respect.
     pub(crate) order_edges: Vec<(usize, usize)>,
 }
 
-/// What contradicts a level.
+/// A violation of an isolation level.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Violation {
-    /// These precede each other in a cycle.
+    /// These transactions form a dependency cycle.
     Cycle(Vec<usize>),
-    /// A reader of this key missed what another wrote.
+    /// The transaction `reader` read `key` without seeing the write of the transaction `missed`.
     MissedWrite { reader: usize, key: u32, missed: usize },
 }
 
 impl Model {
-    /// Which order a level keeps besides the data's.
+    /// Returns the order that this level must respect in addition to data dependencies.
     pub(crate) fn scope(self) -> Scope {
         match self {
             Model::StrictSerializable
@@ -77,13 +80,13 @@ impl Model {
         }
     }
 
-    /// Whether a transaction has to read back what it wrote itself.
+    /// Returns whether this level requires a transaction to read its own writes.
     pub(crate) fn reads_own_writes(self) -> bool {
         !Model::StrongReadCommitted.implied().contains(&self)
     }
 }
 
-/// The dependencies between the transactions of a part.
+/// The dependency relations between the transactions of a [`Subhistory`].
 pub(crate) struct Dependencies<'p> {
     subhistory: &'p Subhistory,
     ww: Relation,
@@ -114,7 +117,7 @@ impl<'p> Dependencies<'p> {
         Dependencies { subhistory, ww, wr, rw, order }
     }
 
-    /// What contradicts `level`, if anything does.
+    /// Returns a violation of `level`, if there is one.
     pub(crate) fn find_violation(&self, level: Model) -> Option<Violation> {
         let visibility = self.wr.union(&self.order);
         let depends_on = self.ww.union(&visibility);
@@ -141,7 +144,7 @@ impl<'p> Dependencies<'p> {
         }
     }
 
-    /// A read that missed a write of somebody whom `level` makes visible there.
+    /// Finds a read that missed a write that `level` requires to be visible.
     fn find_missed_write(&self, level: Model, depends_on: &Relation, happened_before: &Relation) -> Option<Violation> {
         for (reader, reads) in self.subhistory.reads.iter().enumerate() {
             for read in reads {
@@ -170,7 +173,7 @@ impl<'p> Dependencies<'p> {
         None
     }
 
-    /// On whom a transaction depended by what it did before a place.
+    /// Returns the transactions whose versions `txn` read or overwrote before position `position`.
     fn dependencies_before(&self, txn: usize, position: usize) -> impl Iterator<Item = usize> + '_ {
         let read =
             self.subhistory.reads[txn].iter().filter(move |read| read.position < position).filter_map(|read| read.from);
@@ -181,7 +184,7 @@ impl<'p> Dependencies<'p> {
         }))
     }
 
-    /// A cycle of transactions that write, or of these and one other.
+    /// Finds a cycle with at most one read-only transaction.
     fn find_update_cycle(&self) -> Option<Violation> {
         let all_edges = self.ww.union(&self.wr).union(&self.rw);
         let has_writes = |txn: usize| !self.subhistory.writes[txn].is_empty();
@@ -198,7 +201,8 @@ impl<'p> Dependencies<'p> {
         })
     }
 
-    /// A cycle where each read is by itself: one point in time must explain it, and later reads and the writes come later.
+    /// Finds a cycle in a graph that has a separate node for each read. Each read must match one point in the commit
+    /// order. The transaction's later reads and its writes must come after that point.
     fn find_snapshot_read_cycle(&self) -> Option<Violation> {
         let size = self.subhistory.reads.len();
         let reads: Vec<(usize, &Read)> = self
@@ -228,20 +232,20 @@ impl<'p> Dependencies<'p> {
 }
 
 impl Subhistory {
-    /// Who wrote the versions after the one that was read.
+    /// Returns the writers of the versions that are newer than the version that `read` observed.
     fn later_writers(&self, read: &Read) -> impl Iterator<Item = usize> + '_ {
         let writers = self.versions.get(&read.key).map_or(&[][..], Vec::as_slice);
         let observed_position = read.from.and_then(|from| writers.iter().rposition(|writer| *writer == from));
         writers[observed_position.map_or(0, |observed_position| observed_position + 1)..].iter().copied()
     }
 
-    /// Whether one wrote an earlier version of the key than the other, who wrote one too.
+    /// Returns whether both transactions wrote `key`, and `first` wrote the earlier version.
     fn precedes(&self, key: u32, first: usize, second: usize) -> bool {
         let position_of = |txn| self.versions.get(&key)?.iter().position(|writer| *writer == txn);
         position_of(second).is_some_and(|second| position_of(first).is_some_and(|first| first < second))
     }
 
-    /// Whether a transaction wrote a later version of some key that `other` wrote.
+    /// Returns whether `txn` wrote a later version of some key that `other` wrote.
     fn overwrites(&self, txn: usize, other: usize) -> bool {
         self.writes[txn].keys().any(|key| self.precedes(*key, other, txn))
     }

@@ -1,5 +1,5 @@
-//! What each level says by brute force: all orders of commits, all choices of who sees whom, and all cycles are tried, on
-//! histories of up to three transactions and two keys.
+//! A brute-force implementation of each isolation level, for histories of up to three transactions and two keys. It
+//! tries every commit order, every visibility relation and every cycle.
 
 use super::random_cases_tests::{Case, DataType, Step, Txn, writes_key};
 use super::*;
@@ -14,9 +14,9 @@ impl Case {
         }
     }
 
-    /// Whether some order of all commits satisfies the level.
+    /// Returns whether some commit order satisfies `level`.
     pub(super) fn holds(&self, level: Model) -> bool {
-        // what was not answered may have had no effect, unless it was seen
+        // An indeterminate transaction may have had no effect, unless a read observed it.
         let is_observed = |writer: usize| {
             self.txns.iter().flat_map(|txn| &txn.steps).any(|step| match step {
                 Step::Read { key, from: Some(from), .. } if self.data_type == DataType::Lists => {
@@ -55,7 +55,7 @@ pub(super) fn permutations(items: &[usize]) -> Vec<Vec<usize>> {
     items.iter().flat_map(|last| with_last(*last)).collect()
 }
 
-/// An order of all commits, and with it of the versions of each key.
+/// A commit order, which also determines the version order of each key.
 struct CommitOrder<'c> {
     case: &'c Case,
     order: &'c [usize],
@@ -77,7 +77,7 @@ impl CommitOrder<'_> {
         self.order.iter().copied().filter(|txn| writes_key(&self.case.txns[*txn], key)).collect()
     }
 
-    /// The reads of a transaction of what others wrote, with their places.
+    /// Returns the reads in `txn` that observe other transactions or the initial state, as `(position, key, writer)`.
     fn reads(&self, txn: usize) -> Vec<(usize, usize, Option<usize>)> {
         let steps = self.case.txns[txn].steps.iter().enumerate();
         let uses_lists = self.case.data_type == DataType::Lists;
@@ -95,7 +95,7 @@ impl CommitOrder<'_> {
         versions.get(index).copied()
     }
 
-    /// Whether the lists that were read are those of this order.
+    /// Returns whether every list that was read is consistent with this commit order.
     fn matches_list_reads(&self) -> bool {
         self.case.data_type == DataType::Registers
             || self.order.iter().copied().all(|txn| {
@@ -150,7 +150,7 @@ impl CommitOrder<'_> {
         }
     }
 
-    /// Whether reads are explained by whole transactions one after another, which write versions in this order.
+    /// Returns whether executing the transactions serially in `order` explains every read.
     fn is_serial(&self, order: &[usize]) -> bool {
         let last_writer = |txn: usize, key: usize| {
             let earlier_txns = order.iter().take_while(|other| **other != txn);
@@ -177,7 +177,7 @@ impl CommitOrder<'_> {
         })
     }
 
-    /// Whether nobody whom `txn` has read from vanishes in a later read.
+    /// Returns whether every transaction that `txn` has read from stays visible to its later reads.
     fn is_monotonic(&self, txn: usize) -> bool {
         let reads = self.reads(txn);
         reads.iter().enumerate().all(|(index, (_, key, from))| {
@@ -200,7 +200,7 @@ impl CommitOrder<'_> {
         })
     }
 
-    /// Adya's direct serialization graph.
+    /// Returns the edges of Adya's direct serialization graph.
     fn edges(&self) -> Vec<(usize, usize, Edge)> {
         let mut edges = Vec::new();
         for key in 0..2 {
@@ -244,8 +244,8 @@ impl CommitOrder<'_> {
         rw_edges.any(|(reader, next)| CommitOrder::is_reachable(&edges, next, reader, |edge| edge == Edge::Ww(key)))
     }
 
-    /// A cycle in the graph where only `txn` falls apart into its steps, with one missed write, which a read of it missed. The
-    /// steps are numbered after the transactions.
+    /// Expands `txn` into one node per step, and looks for a cycle whose only anti-dependency starts at a read of
+    /// `txn`. The step nodes are numbered after the transactions.
     fn has_monotonic_cycle(&self, txn: usize) -> bool {
         let count = self.case.txns.len();
         let mut edges: Vec<(usize, usize, Edge)> = Vec::new();
@@ -278,7 +278,7 @@ impl CommitOrder<'_> {
         })
     }
 
-    /// Whether some choice of who sees whom satisfies the axioms of Cerone, Bernardi and Gotsman.
+    /// Returns whether some visibility relation satisfies the axioms of Cerone, Bernardi and Gotsman for `level`.
     fn has_valid_visibility(&self, level: Model) -> bool {
         let count = self.order.len();
         let pairs: Vec<(usize, usize)> = (0..count)

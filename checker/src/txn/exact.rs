@@ -1,4 +1,5 @@
-//! Levels of registers by searches that need no order of versions: for histories that are small enough.
+//! Decides isolation levels of register histories by searches that do not need a version order. Only sufficiently small
+//! histories are supported.
 
 use super::decode::Txns;
 use super::model::Model;
@@ -7,14 +8,14 @@ use super::register::Writes;
 use super::session::Sessions;
 use crate::{Cause, History, Verdict};
 
-/// As many versions in all states on the way to an answer are held at most.
+/// The maximum total number of versions stored in the states on the current search path.
 const MAX_STORED_VERSIONS: usize = 4_000_000;
-/// As many sessions are searched through.
+/// The maximum number of sessions for which a search is attempted.
 const MAX_SESSIONS: usize = 200;
-/// As many transactions that nothing orders are searched through, and as many are followed to what they depend on.
+/// The maximum number of transactions for a search that ignores session order, and for the causal consistency check.
 const MAX_TXNS: (usize, usize) = (64, 2000);
 
-/// Decides levels of unique reads and writes without inferring the order of versions first.
+/// Decides isolation levels for register histories with unique writes, without first inferring the version order.
 pub(crate) struct ExactChecker<'h> {
     txns: Txns<'h>,
     writes: Writes<'h>,
@@ -22,7 +23,8 @@ pub(crate) struct ExactChecker<'h> {
 }
 
 impl<'h> ExactChecker<'h> {
-    /// `None` for a history of which nothing can be decided so.
+    /// Returns `None` if the history cannot be decoded, has duplicate writes or no reads, or contains a read that is
+    /// invalid on its own.
     pub(crate) fn new(history: &'h History) -> Option<ExactChecker<'h>> {
         let txns = Txns::decode(history, "w").ok()?;
         let writes = Writes::new(&txns);
@@ -33,7 +35,7 @@ impl<'h> ExactChecker<'h> {
         Some(ExactChecker { txns, writes, ordered_sessions })
     }
 
-    /// The verdict on a level; `None` if it can't be decided so.
+    /// Returns the verdict for `level`, or `None` if this method cannot decide it.
     pub(crate) fn decide(&self, level: Model) -> Option<Verdict> {
         let ExactChecker { txns, writes, ordered_sessions } = self;
         let count = txns.all.len();
@@ -51,7 +53,7 @@ impl<'h> ExactChecker<'h> {
         };
         match level {
             Model::Causal if count > MAX_TXNS.1 => None,
-            // Read committed of sessions is more than Adya's: its reads are monotonic.
+            // The session-based read committed axiom is stronger than Adya's, because it also requires monotonic reads.
             Model::MonotonicAtomicView | Model::ReadAtomic => Some(unordered_sessions()?.check_axiom(level, txns)),
             Model::Causal => Some(ordered_sessions.check_axiom(level, txns)),
             Model::SnapshotIsolation => search_without_session_order(order::Level::Snapshot),

@@ -1,25 +1,25 @@
-//! Dependency graphs between transactions, of a size linear in the history; strongly connected components (Tarjan
-//! 1972, without recursion) and shortest closed walks.
+//! Transaction dependency graphs whose size is linear in the size of the history. Also computes strongly connected
+//! components (Tarjan 1972, without recursion) and shortest paths.
 //!
-//! Nodes from `txn_count` on are auxiliary: real time passes through one node per moment at which something was
-//! answered
-//! and something else began, and "many readers missed many writes" through chains of nodes. An edge out of such a node
-//! continues the edge that led into it, has its kind, and costs nothing.
+//! Nodes numbered `txn_count` and above are auxiliary. Real-time order passes through one auxiliary node for each point
+//! at which an invocation follows a completion. Anti-dependencies from many readers to many writers pass through chains
+//! of auxiliary nodes. An edge out of an auxiliary node continues the incoming edge: it has the same kind and adds
+//! nothing to the path length.
 
 use std::collections::VecDeque;
 
-/// One write over another.
+/// A write-write dependency: the target overwrote the source's write.
 pub(crate) const WW: u8 = 1;
-/// A read of a write.
+/// A write-read dependency: the target read the source's write.
 pub(crate) const WR: u8 = 2;
-/// A read that missed a write.
+/// A read-write anti-dependency: the source read a version older than the target's write.
 pub(crate) const RW: u8 = 4;
-/// The order of a process.
+/// A process-order edge: one process ran the source before the target.
 pub(crate) const PROCESS: u8 = 8;
-/// The order of real time.
+/// A real-time edge: the source completed before the target was invoked.
 pub(crate) const REALTIME: u8 = 16;
 
-/// Edges as they are found.
+/// Collects edges and builds a [`Graph`].
 #[derive(Default)]
 pub(crate) struct Builder {
     txn_count: u32,
@@ -28,27 +28,27 @@ pub(crate) struct Builder {
 }
 
 impl Builder {
-    /// For this many transactions.
+    /// Creates a builder for a graph of `txn_count` transactions.
     pub(crate) fn new(txn_count: usize) -> Builder {
         let txn_count = u32::try_from(txn_count).expect("a history in memory has fewer than 2^32 transactions");
         Builder { txn_count, node_count: txn_count, edges: Vec::new() }
     }
 
-    /// Adds an edge, unless it leads to where it starts.
+    /// Adds an edge. Self-loops are ignored.
     pub(crate) fn add_edge(&mut self, from: u32, to: u32, kind: u8) {
         if from != to {
             self.edges.push((from, to, kind));
         }
     }
 
-    /// Adds an auxiliary node.
+    /// Adds an auxiliary node and returns its number.
     pub(crate) fn add_auxiliary_node(&mut self) -> u32 {
         self.node_count += 1;
         self.node_count - 1
     }
 
-    /// Adds an edge from each of `sources` to each of `targets` but itself, with a number of edges linear in their
-    /// numbers: two chains of nodes lead to a prefix and to a suffix of the targets.
+    /// Connects every source to every target other than itself, using only a linear number of edges. Two chains of
+    /// auxiliary nodes reach each prefix and each suffix of the targets.
     pub(crate) fn connect_all(&mut self, sources: &[u32], targets: &[u32], kind: u8) {
         if sources.len() <= 2 || targets.len() <= 2 {
             for source in sources {
@@ -92,8 +92,7 @@ impl Builder {
         }
     }
 
-    /// Adds the order of real time. A mark is a place in the history, a transaction, and whether it was answered there; else
-    /// it was invoked there.
+    /// Adds the real-time edges. Each entry of `events` is `(position in the history, transaction, is_completion)`.
     pub(crate) fn add_real_time_edges(&mut self, mut events: Vec<(usize, u32, bool)>) {
         events.sort_unstable();
         let (mut time_node, mut completed_txns) = (None, Vec::new());
@@ -115,7 +114,7 @@ impl Builder {
         }
     }
 
-    /// The graph.
+    /// Builds the graph.
     pub(crate) fn build(self) -> Graph {
         let mut offsets = vec![0u32; self.node_count as usize + 1];
         for (from, ..) in &self.edges {
@@ -135,15 +134,18 @@ impl Builder {
     }
 }
 
-/// A graph in rows of edges.
+/// A directed graph in compressed sparse row form.
 pub(crate) struct Graph {
     pub(crate) txn_count: u32,
     offsets: Vec<u32>,
     edges: Vec<(u32, u8)>,
 }
 
-/// Which walks are looked at: along edges of `mask`, and where `no_adjacent_rw` never along two [`RW`] edges in a row.
-/// Then each place is a node and whether an [`RW`] edge led to it.
+/// Restricts the paths that a traversal may follow. Only edges whose kind is in `mask` are allowed. If `no_adjacent_rw`
+/// is set, a path may not take two [`RW`] edges in a row.
+///
+/// A traversal moves between *states*. A state is a node, plus, if `no_adjacent_rw` is set, whether an [`RW`] edge led
+/// to that node.
 #[derive(Clone, Copy)]
 pub(crate) struct Traversal {
     pub(crate) mask: u8,
@@ -151,12 +153,12 @@ pub(crate) struct Traversal {
 }
 
 impl Traversal {
-    /// The place of a node.
+    /// Returns the traversal state for `node`.
     pub(crate) fn state(self, node: u32, after_rw: bool) -> u32 {
         if self.no_adjacent_rw { 2 * node + u32::from(after_rw) } else { node }
     }
 
-    /// The node of a place.
+    /// Returns the node of a traversal state.
     pub(crate) fn node(self, state: u32) -> u32 {
         if self.no_adjacent_rw { state / 2 } else { state }
     }
@@ -167,22 +169,22 @@ impl Graph {
         self.offsets.len() - 1
     }
 
-    /// How many edges there are.
+    /// Returns the number of edges.
     pub(crate) fn len(&self) -> usize {
         self.edges.len()
     }
 
-    /// The edges out of a node.
+    /// Returns the outgoing edges of `node`, as `(target, kind)`.
     pub(crate) fn outgoing(&self, node: u32) -> &[(u32, u8)] {
         &self.edges[self.offsets[node as usize] as usize..self.offsets[node as usize + 1] as usize]
     }
 
-    /// How many places a walk has.
+    /// Returns the number of states in the traversal `walk`.
     pub(crate) fn state_count(&self, walk: Traversal) -> usize {
         self.node_count() * if walk.no_adjacent_rw { 2 } else { 1 }
     }
 
-    /// Where an edge leads from a place, if the walk may take it.
+    /// Returns the state reached by following an edge from `state`, or `None` if `walk` does not allow that edge.
     pub(crate) fn step(&self, walk: Traversal, state: u32, (to, kind): (u32, u8)) -> Option<u32> {
         if kind & walk.mask == 0 {
             return None;
@@ -197,7 +199,7 @@ impl Graph {
         (kind != RW || !after_rw).then(|| walk.state(to, kind == RW))
     }
 
-    /// The number of each place's strongly connected component, and the sizes of the components.
+    /// Returns the strongly connected component of each state, and the size of each component.
     pub(crate) fn components(&self, walk: Traversal) -> (Vec<u32>, Vec<u32>) {
         let state_count = self.state_count(walk);
         let mut search = Tarjan {
@@ -237,7 +239,7 @@ impl Graph {
         (search.component, search.sizes)
     }
 
-    /// The part of the graph between these nodes, which are sorted.
+    /// Returns the subgraph induced by `nodes`, which must be sorted. Nodes are renumbered by their index in `nodes`.
     pub(crate) fn subgraph(&self, nodes: &[u32]) -> Graph {
         let to_u32 = |count: usize| u32::try_from(count).expect("a part is smaller than the whole");
         let txn_count = to_u32(nodes.partition_point(|node| *node < self.txn_count));
@@ -291,27 +293,28 @@ impl Tarjan {
     }
 }
 
-/// Shortest walks between places, one after the other in the same memory.
+/// Finds shortest paths between traversal states, reusing its buffers across searches.
 pub(crate) struct PathFinder<'g> {
     graph: &'g Graph,
     walk: Traversal,
-    /// `(search, distance, from, kind)` of each place: what an earlier search left is void.
+    /// `(search, distance, predecessor, edge kind)` for each state. Entries from earlier searches are ignored.
     visited: Vec<(u32, u32, u32, u8)>,
     search_id: u32,
     queue: VecDeque<(u32, u32)>,
-    /// How many edges were looked at so far.
+    /// The total number of edges examined so far.
     pub(crate) edges_examined: usize,
 }
 
 impl<'g> PathFinder<'g> {
-    /// For walks of this sort.
+    /// Creates a path finder for the paths that `walk` allows.
     pub(crate) fn new(graph: &'g Graph, walk: Traversal) -> PathFinder<'g> {
         let visited = vec![(0, 0, 0, 0); graph.state_count(walk)];
         PathFinder { graph, walk, visited, search_id: 0, queue: VecDeque::new(), edges_examined: 0 }
     }
 
-    /// The edges of a shortest walk between two places as `(place it leads to, kind)`, if there is one of at most
-    /// `max_len` steps that stays where `is_allowed` says yes. Steps out of auxiliary nodes don't count.
+    /// Returns a shortest path from `from` to `to`, as `(next state, edge kind)` pairs. Returns `None` if no path of at
+    /// most `max_len` steps stays within the states that `is_allowed` accepts. Steps out of auxiliary nodes do not
+    /// count toward the length.
     pub(crate) fn find(
         &mut self,
         from: u32,
@@ -344,6 +347,7 @@ impl<'g> PathFinder<'g> {
                     continue;
                 }
                 self.visited[next_state as usize] = (self.search_id, next_distance, state, edge.1);
+                // This is a 0-1 breadth-first search, so free steps go to the front of the queue.
                 if cost == 0 {
                     self.queue.push_front((next_state, next_distance));
                 } else {

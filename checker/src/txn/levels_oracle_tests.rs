@@ -1,6 +1,8 @@
-//! The verdicts on every level against [`definitions_oracle_tests`](super::definitions_oracle_tests): on drawn histories
-//! (`NETSPLIT_RANDOM_HISTORIES` says how many) and on all small ones, of which `NETSPLIT_SMALL_HISTORIES=100` takes every hundredth and
-//! `1` all.
+//! Compares the verdict for every isolation level with [`definitions_oracle_tests`](super::definitions_oracle_tests),
+//! on random histories and on an enumeration of small histories.
+//!
+//! `NETSPLIT_RANDOM_HISTORIES` controls the number of random histories. `NETSPLIT_SMALL_HISTORIES=100` checks every
+//! hundredth small history, and `1` checks all of them.
 
 use std::collections::BTreeMap;
 
@@ -9,13 +11,14 @@ use super::*;
 use crate::history::random;
 use crate::{Event, Verdict};
 
-/// The orders between transactions, as pairs, and which of them were answered.
+/// The `(earlier, later)` pairs of transactions, and whether each transaction was acknowledged.
 type Order = (Vec<(usize, usize)>, Vec<bool>);
 
-/// How often each level was broken and held.
+/// Compares the checker with brute force, and counts how often each level was violated and satisfied.
 struct Comparison {
     counts: Vec<[u64; 2]>,
-    /// What was found of transactions that do the same: most differ from those before them in time alone.
+    /// The transaction contents for which `cache` caches brute-force results. Most cases differ from the previous case
+    /// only in timing.
     steps: Vec<Vec<Step>>,
     lists: [Vec<usize>; 2],
     cache: BTreeMap<(Model, Order), bool>,
@@ -67,7 +70,8 @@ impl Comparison {
         }
     }
 
-    /// Up to read committed hardly any is broken: reads of registers show no order of versions.
+    /// Returns whether each level was both satisfied and violated often enough. Levels up to read committed need no
+    /// violations, because register reads reveal no version order and rarely violate them.
     fn has_enough_coverage(&self) -> bool {
         let is_tested = |(level, [violated, satisfied]): (&Model, &[u64; 2])| {
             *satisfied > 10 && (!level.reads_own_writes() || *violated > 10)
@@ -95,7 +99,8 @@ fn check_small(data_type: DataType) {
     assert!(stride > DEFAULT_STRIDE || comparison.has_enough_coverage(), "{:?}", comparison.counts);
 }
 
-/// One of so many small histories is taken. A prime, so that no kind of them is passed over.
+/// By default, one in this many small histories is checked. The stride is prime so that it does not systematically skip
+/// any kind of history.
 const DEFAULT_STRIDE: u64 = 1009;
 
 #[test]

@@ -1,24 +1,26 @@
-//! Long forks: two reads of the same keys that disagree on the order of two writes.
+//! Detects long forks, in which two reads disagree on the order of two writes.
 //!
-//! Every key is written at most once, so a read that shows a key written happens after the write, one that shows nil
-//! before it. Two reads, each ahead of the other on some key, fit no order of the writes (parallel snapshot isolation
-//! allows them, snapshot isolation does not; Sovran et al., SOSP 2011).
+//! Every key is written at most once. A read that returns a value therefore comes after that key's write, and a read
+//! that returns nil comes before it. If each of two reads sees a write that the other misses, no order of the writes
+//! explains both. Parallel snapshot isolation allows this, but snapshot isolation does not (Sovran et al., SOSP 2011).
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{Cause, Checker, Evidence, History, Kind, Operation, Value, Verdict};
 
-/// The checker: `read` (or `txn`) answers a list of `[r key value]`; other events are not looked at.
+/// Checks for long forks. A `read` or `txn` operation returns a list of `[r key value]` entries. Other events are
+/// ignored.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct LongFork;
 
-/// The reads by their keys: what each shows of them, and the first read that shows that.
+/// Reads grouped by their set of keys. Each group maps a distinct result to the index of the first read that returned
+/// it.
 type ReadGroups<'h> = BTreeMap<Vec<&'h Value>, BTreeMap<Vec<&'h Value>, u64>>;
 
-/// As many pairs of a key that is written and one that is not are compared between reads of different keys.
+/// The maximum number of (written key, unwritten key) pairs compared across reads of different key sets.
 const MAX_KEY_PAIRS: usize = 1_000_000;
 
-/// A read's values by key; `None` if it also writes or is no list of reads.
+/// Parses a read's result into a map from key to value. Returns `None` unless the result is a list of only reads.
 fn parse_snapshot(value: &Value) -> Option<BTreeMap<&Value, &Value>> {
     let reads = value.as_list()?.iter().map(|part| match part.as_list()? {
         [kind, key, value] if kind.as_text() == Some("r") => Some((key, value)),
@@ -34,9 +36,10 @@ impl Checker for LongFork {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        // reads of the same keys, equal ones once: what they show decides, not who read
+        // Group reads by key set and deduplicate them. Only the result matters, not which process read it.
         let mut groups: ReadGroups<'_> = BTreeMap::new();
-        // fragments that can't be paired are judged too: then evidence names the answers
+        // Also check fragments whose events cannot be paired. Their evidence refers to completions instead of
+        // invocations.
         let operations = history.operations().unwrap_or_default();
         let invocation_indices: BTreeMap<u64, u64> =
             operations.iter().filter_map(|operation| Some((operation.completion?.index, operation.index()))).collect();
@@ -105,13 +108,14 @@ fn find_garbage_read(operations: &[Operation<'_>], groups: &ReadGroups<'_>) -> O
     })
 }
 
-/// The first fork between reads of different keys that have two in common. An `Err` if these are too many to compare.
+/// Finds the first fork between reads whose key sets differ but share two keys. Returns an error if there are too many
+/// pairs to compare.
 fn find_fork_across_groups(groups: &ReadGroups<'_>) -> Result<Option<Evidence>, Cause> {
     let mut is_shared: BTreeMap<&Value, bool> = BTreeMap::new();
     for key in groups.keys().flatten() {
         is_shared.entry(key).and_modify(|is_shared| *is_shared = true).or_insert(false);
     }
-    // of two keys the one that a read shows written and the one that it does not, with the first such read
+    // Maps `(written key, unwritten key)` to the first read that saw that combination.
     let mut first_read_by_pair: BTreeMap<(&Value, &Value), u64> = BTreeMap::new();
     let mut pair_count = 0;
     for (keys, reads) in groups {
@@ -135,8 +139,10 @@ fn find_fork_across_groups(groups: &ReadGroups<'_>) -> Result<Option<Evidence>, 
     Ok(None)
 }
 
-/// The first fork among reads of `keys`. Reads that fit one order form a chain by how many keys they show written, so
-/// that comparing neighbours suffices; an `Err` if a key has two values.
+/// Finds the first fork among the reads of `keys`. Returns an error if a key has two different values.
+///
+/// Consistent reads form a chain when sorted by the number of writes that they see, so it is enough to compare
+/// neighbors.
 fn find_fork_in_group(keys: &[&Value], reads: &BTreeMap<Vec<&Value>, u64>) -> Result<Option<Evidence>, String> {
     let mut written_values: Vec<Option<&Value>> = vec![None; keys.len()];
     for values in reads.keys() {
@@ -220,7 +226,7 @@ mod tests {
             let mut rng = SplitMix(seed);
             let mut read = || (0..4).map(|_| rng.below(3)).collect::<Vec<u64>>();
             let reads: Vec<Vec<u64>> = (0..4).map(|_| read()).collect();
-            // 0 is unread, 1 nil, 2 written
+            // For each key, 0 means not read, 1 means read as nil, and 2 means read as written.
             let is_ahead = |a: &[u64], b: &[u64]| a.iter().zip(b).any(|pair| pair == (&2, &1));
             let has_fork = reads.iter().any(|a| reads.iter().any(|b| is_ahead(a, b) && is_ahead(b, a)));
             let format_mop = |(key, state): (usize, &u64)| match state {

@@ -1,11 +1,12 @@
-//! Lost updates: two answered transactions that read one version of a key and both wrote the key.
+//! Detects lost updates, in which two committed transactions read the same version of a key and both write that key.
 
 use super::analysis::Analysis;
 use super::decode::{Mop, TxnOutcome, Txns};
 use crate::finding::Finding;
 use crate::finding::transactions::TransactionAnomaly;
 
-/// Adds the lost updates; `version` is what tells two versions of one key apart, as far as it goes.
+/// Adds the lost updates in `txns` to `analysis`. `version` returns a value used to group reads of the same version.
+/// Reads in one group are then compared in full.
 pub(crate) fn find_lost_updates<'t, 'h: 't, V: Ord>(
     txns: &'t Txns<'h>,
     analysis: &mut Analysis,

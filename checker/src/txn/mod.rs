@@ -1,10 +1,11 @@
-//! Isolation of transactions: the anomalies of Adya and Elle, and the consistency models that each of them rules out.
+//! Checks transaction isolation: detects the anomalies described by Adya and Elle, and determines the consistency
+//! models that they rule out.
 //!
-//! [`definitions`] says in one table what each level forbids, and from where that is.
+//! [`definitions`] has a table of what each level forbids, with sources.
 //!
-//! [`ListAppend`] and [`RwRegister`] build a graph of dependencies between transactions and look for cycles in it.
-//! [`levels`] decides what sessions of reads and writes satisfy when nothing is known about real time. [`bank`], [`swap`],
-//! [`long_fork`] and [`causal_reverse`] look for one anomaly each, in workloads that are made to show it.
+//! [`ListAppend`] and [`RwRegister`] build a dependency graph of the transactions and search it for cycles. [`levels`]
+//! decides which levels sessions of reads and writes satisfy when no real-time information is available. [`bank`],
+//! [`swap`], [`long_fork`] and [`causal_reverse`] each detect one anomaly, in a workload designed to expose it.
 
 mod analysis;
 #[cfg(test)]

@@ -1,58 +1,58 @@
-//! Anomalies, consistency models, and which anomaly rules out which model.
+//! Defines transaction anomalies and consistency models, and which anomalies rule out which models.
 //!
-//! The names and the hierarchy are Elle's (Kingsbury & Alvaro, VLDB 2020), after Adya's thesis (1999), Bailis et al.
-//! (VLDB 2014) and Cerone, Bernardi & Gotsman (CONCUR 2015).
+//! The names and the hierarchy come from Elle (Kingsbury & Alvaro, VLDB 2020), which follows Adya's thesis (1999),
+//! Bailis et al. (VLDB 2014) and Cerone, Bernardi & Gotsman (CONCUR 2015).
 
 use std::collections::BTreeSet;
 use std::fmt;
 
-/// Which order a cycle needs besides the data's.
+/// The kind of ordering edges that a cycle needs in addition to data dependencies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Scope {
-    /// None: reads and writes alone contradict each other.
+    /// The cycle consists of data dependencies only.
     Data,
-    /// The order of each process's transactions.
+    /// The cycle uses the order of transactions within a process.
     Process,
-    /// Real time: one transaction was answered before another was invoked.
+    /// The cycle uses real-time order: one transaction completed before another was invoked.
     Realtime,
 }
 
-/// What can be wrong with a history of transactions, the worst first.
+/// An anomaly in a transaction history. The variants are ordered from most to least severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Anomaly {
-    /// An element was read twice in one list, though it was appended once.
+    /// A read returned the same element twice, although it was appended only once.
     DuplicateElements,
-    /// The versions of a key precede each other in a cycle.
+    /// The inferred version order of a key contains a cycle.
     CyclicVersions,
-    /// A cycle of writes over writes.
+    /// A cycle of write-write dependencies.
     G0(Scope),
-    /// An answered transaction wrote on top of an aborted one.
+    /// A committed transaction wrote on top of an aborted transaction's write.
     DirtyUpdate,
-    /// A value was read that nobody ever wrote.
+    /// A read returned a value that was never written.
     GarbageRead,
-    /// A value of an aborted transaction was read.
+    /// A read returned a value written by an aborted transaction.
     G1a,
-    /// A value was read that its transaction overwrote before it ended.
+    /// A read returned an intermediate value, which its writer overwrote before committing.
     G1b,
-    /// Two reads of one list can't come from one order of appends.
+    /// Two reads of one list disagree on the order of the appends.
     IncompatibleOrder,
-    /// A transaction read what it wrote only later.
+    /// A transaction read a value that it wrote only later.
     FutureRead,
-    /// A cycle of writes and reads: information flows in a cycle.
+    /// A cycle of write-write and write-read dependencies (circular information flow).
     G1c(Scope),
-    /// A transaction contradicts its own earlier reads and writes.
+    /// A read is inconsistent with its own transaction's earlier reads and writes.
     Internal,
-    /// Two transactions read one version and both overwrote it.
+    /// Two transactions read the same version and both overwrote it.
     LostUpdate,
-    /// A cycle with exactly one read that missed a write.
+    /// A cycle with exactly one anti-dependency (a read that missed a write).
     GSingle(Scope),
-    /// A cycle with several reads that missed writes, never two in a row.
+    /// A cycle with several anti-dependencies, no two of which are adjacent.
     GNonadjacent(Scope),
-    /// A cycle with several reads that missed writes, two of them in a row.
+    /// A cycle with several anti-dependencies, at least two of which are adjacent.
     G2Item(Scope),
-    /// A transaction read one write of another, and of another key what that one had overwritten.
+    /// A transaction saw one write of another transaction, but missed that transaction's write to a different key.
     FracturedRead,
-    /// A cycle of one of the last kinds, by the data alone, of transactions that all write.
+    /// A G-nonadjacent or G2-item cycle that uses only data dependencies, and in which every transaction writes.
     UpdateCycle,
 }
 
@@ -88,20 +88,20 @@ impl fmt::Display for Anomaly {
 
 macro_rules! models {
     ($($(#[doc = $doc:literal])+ $variant:ident $name:literal => [$($weaker:ident),*],)+) => {
-        /// A consistency model of transactions.
+        /// A transactional consistency model.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum Model { $($(#[doc = $doc])+ $variant,)+ }
 
         impl Model {
-            /// Every model, each before those that it implies.
+            /// All models. Each model comes before the models that it implies.
             pub const ALL: &'static [Model] = &[$(Model::$variant),+];
 
-            /// Its name.
+            /// Returns the model's name, such as `snapshot-isolation`.
             pub fn name(self) -> &'static str {
                 match self { $(Model::$variant => $name,)+ }
             }
 
-            /// The models that it implies directly.
+            /// Returns the models that this model implies directly.
             fn implies(self) -> &'static [Model] {
                 match self { $(Model::$variant => &[$(Model::$weaker),*],)+ }
             }
@@ -110,57 +110,57 @@ macro_rules! models {
 }
 
 models! {
-    /// Some serial order explains everything and keeps real time.
+    /// The transactions appear to run in a serial order that respects real time.
     StrictSerializable "strict-serializable" => [StrongSessionSerializable, StrongSnapshotIsolation],
-    /// Some serial order explains everything and keeps each process's order.
+    /// The transactions appear to run in a serial order that respects the order within each process.
     StrongSessionSerializable "strong-session-serializable" => [Serializable, StrongSessionSnapshotIsolation],
-    /// Some serial order explains everything.
+    /// The transactions appear to run in some serial order.
     Serializable "serializable" => [RepeatableRead, SnapshotIsolation, UpdateSerializable],
-    /// Transactions that write are serializable, others see a consistent state (Adya's PL-3U).
+    /// Transactions that write are serializable, and read-only transactions see a consistent state (Adya's PL-3U).
     UpdateSerializable "update-serializable" => [ForwardConsistentView],
-    /// Snapshots are no older than what was committed before they began, in real time.
+    /// Snapshot isolation in which a snapshot includes every transaction that committed before it began, in real time.
     StrongSnapshotIsolation "strong-snapshot-isolation" => [StrongSessionSnapshotIsolation, StrongReadCommitted],
-    /// Snapshots are no older than what the process committed before.
+    /// Snapshot isolation in which a snapshot includes every earlier commit of the same process.
     StrongSessionSnapshotIsolation "strong-session-snapshot-isolation" => [SnapshotIsolation, Causal, StrongSessionReadCommitted],
-    /// Reads come from one snapshot; of two that overwrite each other's, one aborts.
+    /// Each transaction reads from one snapshot. If two concurrent transactions write the same key, one of them aborts.
     SnapshotIsolation "snapshot-isolation"
         => [ForwardConsistentView, MonotonicAtomicView, MonotonicSnapshotRead, ParallelSnapshotIsolation, Prefix],
-    /// Snapshot isolation whose snapshots need not lie on one line.
+    /// A weaker form of snapshot isolation in which the snapshots need not be totally ordered.
     ParallelSnapshotIsolation "parallel-snapshot-isolation" => [ConsistentView, UpdateAtomic],
-    /// Every snapshot is a prefix of one order of all commits.
+    /// Every snapshot is a prefix of a single commit order.
     Prefix "prefix" => [ReadAtomic],
-    /// Serializable but for predicates (Adya's PL-2.99).
+    /// Equivalent to serializability, except for predicate reads (Adya's PL-2.99).
     RepeatableRead "repeatable-read" => [CursorStability, MonotonicAtomicView],
-    /// Adya's PL-FCV.
+    /// Forward consistent view (Adya's PL-FCV). Without transaction start times, it is checked like consistent view.
     ForwardConsistentView "forward-consistent-view" => [ConsistentView],
-    /// Adya's PL-2+: no cycle with exactly one anti-dependency.
+    /// No cycle has exactly one anti-dependency (Adya's PL-2+).
     ConsistentView "consistent-view" => [CursorStability, MonotonicView],
-    /// No update of a read value is lost.
+    /// A read-modify-write of a key never loses another transaction's update.
     CursorStability "cursor-stability" => [ReadCommitted],
-    /// Adya's PL-2L.
+    /// Once a transaction observes a write, its later reads see everything that the write depends on (Adya's PL-2L).
     MonotonicView "monotonic-view" => [MonotonicAtomicView],
-    /// Adya's PL-MSR.
+    /// Each read sees a snapshot that is no older than that of the transaction's previous read (Adya's PL-MSR).
     MonotonicSnapshotRead "monotonic-snapshot-read" => [ReadCommitted],
-    /// What is visible is visible with all that it causally depends on, each process's order included, and writes of one key have
-    /// one order for all.
+    /// A visible transaction's causal predecessors, including those by process order, are also visible. All processes
+    /// agree on the order of each key's writes.
     Causal "causal" => [ReadAtomic],
-    /// Read atomic without lost updates.
+    /// Read atomic, with no lost updates.
     UpdateAtomic "update-atomic" => [ReadAtomic],
-    /// Who sees one effect of a transaction sees all of them.
+    /// A transaction that sees one effect of another transaction sees all of its effects.
     ReadAtomic "read-atomic" => [MonotonicAtomicView],
-    /// Once one effect of a transaction is seen, all are seen from then on.
+    /// Once a transaction sees one effect of another transaction, its later reads see all of them.
     MonotonicAtomicView "monotonic-atomic-view" => [ReadCommitted],
-    /// Read committed that keeps real time.
+    /// Read committed that also respects real-time order.
     StrongReadCommitted "strong-read-committed" => [StrongSessionReadCommitted, StrongReadUncommitted],
-    /// Read committed that keeps each process's order.
+    /// Read committed that also respects the order within each process.
     StrongSessionReadCommitted "strong-session-read-committed" => [ReadCommitted, StrongSessionReadUncommitted],
-    /// Only final values of committed transactions are read (Adya's PL-2).
+    /// Reads return only the final values of committed transactions (Adya's PL-2).
     ReadCommitted "read-committed" => [ReadUncommitted],
-    /// Read uncommitted that keeps real time.
+    /// Read uncommitted that also respects real-time order.
     StrongReadUncommitted "strong-read-uncommitted" => [StrongSessionReadUncommitted],
-    /// Read uncommitted that keeps each process's order.
+    /// Read uncommitted that also respects the order within each process.
     StrongSessionReadUncommitted "strong-session-read-uncommitted" => [ReadUncommitted],
-    /// Writes don't interleave (Adya's PL-1).
+    /// The writes of different transactions do not interleave (Adya's PL-1).
     ReadUncommitted "read-uncommitted" => [],
 }
 
@@ -170,7 +170,8 @@ impl fmt::Display for Model {
     }
 }
 
-/// The worst kind of cycle that a model allows nothing of, in order of generality.
+/// The classes of cycles, from most specific to most general. A model that forbids one class also forbids all earlier
+/// classes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum CycleClass {
     G0,
@@ -181,12 +182,12 @@ enum CycleClass {
 }
 
 impl Model {
-    /// The model of this name, if there is one.
+    /// Returns the model with the given name, if there is one.
     pub fn from_name(name: &str) -> Option<Model> {
         Model::ALL.iter().copied().find(|model| model.name() == name)
     }
 
-    /// Itself and every model that holds wherever it holds.
+    /// Returns this model and every model that it implies, directly or transitively.
     pub fn implied(self) -> BTreeSet<Model> {
         let mut models = BTreeSet::from([self]);
         let mut stack = vec![self];
@@ -196,12 +197,12 @@ impl Model {
         models
     }
 
-    /// Whether it implies anything of real time.
+    /// Returns whether this model constrains the real-time order of transactions.
     pub fn respects_real_time(self) -> bool {
         self.implied().contains(&Model::StrongReadUncommitted)
     }
 
-    /// Whether a history with this anomaly can't be one of this model.
+    /// Returns whether `anomaly` violates this model.
     pub fn forbids(self, anomaly: Anomaly) -> bool {
         self.implied().iter().any(|model| model.forbids_directly(anomaly))
     }
@@ -211,7 +212,7 @@ impl Model {
             Anomaly::DuplicateElements | Anomaly::CyclicVersions | Anomaly::GarbageRead => {
                 self == Model::ReadUncommitted
             }
-            // an order that does not fit was read from a state that was never committed
+            // An incompatible order means that some read saw a state that was never committed.
             Anomaly::DirtyUpdate | Anomaly::G1a | Anomaly::G1b | Anomaly::IncompatibleOrder | Anomaly::FutureRead => {
                 self == Model::ReadCommitted
             }
@@ -229,8 +230,8 @@ impl Model {
         }
     }
 
-    /// Whether the anomalies that are looked for are all that it forbids: then it holds where none of them is found. Of
-    /// the other models that is only known where a model that implies them holds.
+    /// Returns whether the analysis searches for every anomaly that this model forbids, so that finding none proves the
+    /// model. Any other model is proven only through a stronger model that implies it.
     pub fn is_decidable(self) -> bool {
         matches!(
             self,
@@ -261,7 +262,7 @@ impl Model {
             Model::ReadCommitted => (CycleClass::G1c, Scope::Data),
             Model::StrongSessionReadCommitted => (CycleClass::G1c, Scope::Process),
             Model::StrongReadCommitted => (CycleClass::G1c, Scope::Realtime),
-            // Cerone & Gotsman, "Analysing snapshot isolation" (2018), theorem 9, without sessions
+            // See Cerone & Gotsman, "Analysing snapshot isolation" (2018), theorem 9, without sessions.
             Model::ConsistentView | Model::ParallelSnapshotIsolation => (CycleClass::Single, Scope::Data),
             Model::SnapshotIsolation => (CycleClass::Nonadjacent, Scope::Data),
             Model::StrongSessionSnapshotIsolation => (CycleClass::Nonadjacent, Scope::Process),
@@ -275,13 +276,13 @@ impl Model {
     }
 }
 
-/// The models that `anomalies` rule out.
+/// Returns the models that `anomalies` rule out.
 pub fn ruled_out(anomalies: impl IntoIterator<Item = Anomaly>) -> BTreeSet<Model> {
     let anomalies: Vec<Anomaly> = anomalies.into_iter().collect();
     Model::ALL.iter().copied().filter(|model| anomalies.iter().any(|anomaly| model.forbids(*anomaly))).collect()
 }
 
-/// The strongest models that are not ruled out: none of them is implied by another.
+/// Returns the strongest models that are not in `excluded`. No model in the result implies another.
 pub fn strongest(excluded: &BTreeSet<Model>) -> Vec<Model> {
     let holds = |model: &Model| !excluded.contains(model);
     let is_implied_by_another =

@@ -1,4 +1,4 @@
-//! What transactions read of whom and in which order they wrote, the same for lists and registers.
+//! A representation of write-read dependencies and version orders that is shared by list and register histories.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,17 +9,18 @@ use super::graph::{Builder, RW, WR, WW};
 use super::register::Writes;
 use crate::{Evidence, Value};
 
-/// What the transactions of a history read of whom, and what is known of the order in which they wrote.
+/// The writer that each read observed, and the known part of each key's version order.
 #[derive(Debug, Default)]
 pub(crate) struct Observations {
     pub(crate) reads: Vec<Vec<Read>>,
     pub(crate) writes: Vec<BTreeMap<u32, usize>>,
-    /// Whether each surely took effect, or was seen to.
+    /// Whether each transaction definitely took effect, because it either committed or was observed by a read.
     pub(crate) took_effect: Vec<bool>,
-    /// Of each key the writers whose order is known, the first version first; and those who wrote after them in any order.
+    /// For each key, the writers whose order is known, oldest first. `unordered_writers` holds the writers that follow
+    /// them in an unknown order.
     pub(crate) ordered_writers: BTreeMap<u32, Vec<usize>>,
     pub(crate) unordered_writers: BTreeMap<u32, Vec<usize>>,
-    /// A transaction that did not read back what it wrote.
+    /// The evidence for the first transaction that failed to read its own write, if any.
     pub(crate) missed_own_write: Option<Evidence>,
 }
 
@@ -31,14 +32,14 @@ impl Observations {
         Observations { reads, writes, took_effect, ..Observations::default() }
     }
 
-    /// Notes the writes of a transaction, each key with the place of its first.
+    /// Records the keys that `txn` wrote, with the position of the first write to each key.
     fn record_writes(&mut self, txns: &Txns, txn: u32) {
         for (position, mop) in txns.mops(txn).iter().enumerate().filter(|(_, mop)| mop.is_write) {
             self.writes[txn as usize].entry(mop.key).or_insert(position);
         }
     }
 
-    /// Notes a read that does not show what its transaction wrote before.
+    /// Records a read that does not reflect an earlier write of its own transaction.
     fn record_missed_own_write(&mut self, txns: &Txns, txn: u32, key: u32, value: &Value) {
         let (index, key) = (txns.index(txn), txns.keys[key as usize]);
         let summary = || format!("#{index} read {value} from {key}, which is missing its own earlier write");
@@ -48,7 +49,8 @@ impl Observations {
         });
     }
 
-    /// Lists, whose reads show the order of all that they hold. No read may be impossible by itself.
+    /// Builds the observations for lists, whose reads reveal the order of their elements. The caller must ensure that
+    /// no read is invalid on its own.
     pub(crate) fn from_lists(lists: &Lists<'_, '_>) -> Observations {
         let txns = lists.txns;
         let mut observed = Observations::new(txns);
@@ -57,7 +59,7 @@ impl Observations {
             let mut ordered: Vec<usize> =
                 list.order.iter().filter_map(|(_, txn)| txn.filter(is_not_aborted)).map(|txn| txn as usize).collect();
             ordered.dedup();
-            // what was shown took effect, whether it was answered or not
+            // An observed append took effect, even if it was never acknowledged.
             for txn in &ordered {
                 observed.took_effect[*txn] = true;
             }
@@ -101,8 +103,8 @@ impl Observations {
         observed
     }
 
-    /// Registers, of whose versions no order is known. `None` if some read is impossible by itself. What a key held
-    /// before the history, by `initial_values`, is its initial version.
+    /// Builds the observations for registers, whose version order is unknown. `initial_values` maps keys to their
+    /// initial values. Returns `None` if some read is invalid on its own.
     pub(crate) fn from_registers(
         txns: &Txns,
         writes: &Writes,
@@ -146,7 +148,7 @@ impl Observations {
         Some(observed)
     }
 
-    /// The dependencies that are known, besides the orders that need no data.
+    /// Adds the known data dependencies to `graph`. Process and real-time edges are not included.
     pub(crate) fn add_edges(&self, graph: &mut Builder) {
         let to_u32 = |txn: usize| u32::try_from(txn).expect("transactions are counted in 32 bits");
         let keys: BTreeSet<u32> = self.ordered_writers.keys().chain(self.unordered_writers.keys()).copied().collect();

@@ -1,6 +1,9 @@
-//! Transactions against brute force: on tiny random histories every order of transactions, and every order of snapshots and
-//! commits, is tried. Lists that are read to their end at last show all that there is to know, so there the verdicts are
-//! the same; where less is known, nothing that holds is called broken. `NETSPLIT_RANDOM_HISTORIES` says how many.
+//! Compares the transaction checkers with a brute-force search on tiny random histories. The search tries every order
+//! of transactions, and every order of snapshots and commits.
+//!
+//! A final read of every list reveals the complete version order, so the verdicts must then match exactly. With less
+//! information, the checkers must still never report a false violation. `NETSPLIT_RANDOM_HISTORIES` controls the number
+//! of histories.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +15,7 @@ use crate::{Actor, Event, History, Kind, Value, Verdict};
 const KEYS: usize = 2;
 type State = [Vec<i64>; KEYS];
 
-/// A read with what it showed, or a write or append of one value.
+/// A read with its result, or a write or append of one value.
 #[derive(Clone, Debug, PartialEq)]
 enum Mop {
     Read(usize, Vec<i64>),
@@ -27,7 +30,7 @@ struct Txn {
     completed_at: usize,
 }
 
-/// Whether values are lists that grow, or registers that are overwritten.
+/// Whether keys hold append-only lists or registers.
 #[derive(Clone, Copy, PartialEq)]
 enum DataType {
     Lists,
@@ -42,7 +45,7 @@ impl DataType {
         state[key].push(value);
     }
 
-    /// The state after the transaction, if its reads fit.
+    /// Returns the state after running `txn`, or `None` if one of its reads does not match.
     fn replay(self, state: &State, txn: &Txn) -> Option<State> {
         let mut state = state.clone();
         for mop in &txn.mops {
@@ -67,8 +70,10 @@ impl DataType {
     }
 }
 
-/// Up to four transactions of up to three processes, by a store that answers from the present, from the snapshot at the
-/// invocation, from anywhere in the past, or each read from anywhere else; and at last one that reads everything.
+/// Generates up to four transactions on up to three processes, followed by a transaction that reads every key.
+///
+/// The simulated store has one of four read modes: the latest state, the snapshot at invocation, a random past snapshot
+/// per transaction, or a random past snapshot per read.
 fn generate_txns(seed: u64, data_type: DataType) -> Vec<Txn> {
     let mut rng = SplitMix(seed);
     let random_below = |rng: &mut SplitMix, n: usize| usize::try_from(rng.below(n as u64)).unwrap();
@@ -173,7 +178,7 @@ fn history(txns: &[Txn], data_type: DataType) -> History {
     History { events: (0..).zip(endpoints).map(event).collect() }
 }
 
-/// What an order has to keep besides what was read.
+/// The ordering that a serialization must respect, in addition to explaining the reads.
 #[derive(Clone, Copy, PartialEq)]
 enum OrderConstraint {
     Nothing,
@@ -190,13 +195,13 @@ impl OrderConstraint {
         }
     }
 
-    /// Whether nothing that is not in `done` has to come before this one.
+    /// Returns whether every transaction that must precede `next` is in the bit set `done`.
     fn allows(self, txns: &[Txn], done: u32, next: usize) -> bool {
         (0..txns.len()).all(|other| done >> other & 1 == 1 || !self.precedes(&txns[other], &txns[next]))
     }
 }
 
-/// Whether some order of whole transactions explains every read.
+/// Returns whether some serial order of the transactions explains every read.
 fn is_serializable(txns: &[Txn], data_type: DataType, constraint: OrderConstraint, state: &State, done: u32) -> bool {
     done.count_ones() as usize == txns.len()
         || (0..txns.len()).filter(|&next| done >> next & 1 == 0 && constraint.allows(txns, done, next)).any(|next| {
@@ -206,7 +211,7 @@ fn is_serializable(txns: &[Txn], data_type: DataType, constraint: OrderConstrain
         })
 }
 
-/// The transactions that have begun and not committed, and those that have.
+/// Bit sets of the transactions that are in progress and that have committed.
 #[derive(Clone, Copy, Default)]
 struct Progress {
     in_progress: u32,
@@ -217,8 +222,8 @@ fn write_mask(txn: &Txn) -> u32 {
     txn.mops.iter().fold(0, |keys, mop| if let Mop::Write(key, _) = mop { keys | 1 << key } else { keys })
 }
 
-/// Whether some order of snapshots and commits explains every read, in which nobody commits over what was committed since
-/// its snapshot.
+/// Returns whether some order of snapshots and commits explains every read. No transaction may overwrite a write that
+/// was committed after its snapshot.
 fn is_snapshot_isolated(
     txns: &[Txn],
     data_type: DataType,
@@ -232,7 +237,7 @@ fn is_snapshot_isolated(
     (0..txns.len()).filter(|&next| progress.committed >> next & 1 == 0).any(|next| {
         let bit = 1 << next;
         if progress.in_progress & bit == 0 {
-            // two that write one key may not overlap
+            // Two transactions that write the same key must not overlap.
             let has_conflict = (0..txns.len())
                 .any(|o| progress.in_progress >> o & 1 == 1 && write_mask(&txns[o]) & write_mask(&txns[next]) != 0);
             let can_start = !has_conflict
@@ -258,7 +263,7 @@ fn is_snapshot_isolated(
     })
 }
 
-/// The models whose meaning can be tried out, each with whether it holds.
+/// Returns each model that can be checked by brute force, and whether it holds.
 fn brute_force_results(txns: &[Txn], data_type: DataType) -> Vec<(Model, bool)> {
     let serial = |constraint| is_serializable(txns, data_type, constraint, &State::default(), 0);
     let snapshot =
@@ -302,7 +307,7 @@ fn conclusive_list_verdicts_match_brute_force() {
     let (mut decided, mut undecided) = (0, 0);
     for seed in seeds() {
         let mut txns = generate_txns(seed, DataType::Lists);
-        // without the last one, which reads everything, the order of some appends is unknown
+        // Without the final transaction, which reads every key, the order of some appends is unknown.
         txns.pop();
         let analysis = analyze_list_append(&history(&txns, DataType::Lists));
         for (model, holds) in brute_force_results(&txns, DataType::Lists) {
@@ -354,7 +359,8 @@ fn conclusive_register_verdicts_match_brute_force() {
     assert!(decided > 4 * undecided, "{decided} decided, {undecided} undecided");
 }
 
-/// Whether a level's axiom allows some order of commits (Biswas & Enea, OOPSLA 2019, figure 2).
+/// Returns whether some commit order that starts with `order` satisfies the axiom of `level` (Biswas & Enea, OOPSLA
+/// 2019, figure 2).
 fn is_allowed(txns: &[Txn], level: Model, order: &mut Vec<usize>) -> bool {
     if order.len() == txns.len() {
         return satisfies_axiom(txns, level, order);
@@ -374,13 +380,13 @@ fn is_allowed(txns: &[Txn], level: Model, order: &mut Vec<usize>) -> bool {
     })
 }
 
-/// The transaction that wrote what a read showed, if any did; a read of what the reader wrote itself has no other.
+/// Returns the transaction that wrote the last value in `observed`, if any. This may be the reader itself.
 fn writer_of(txns: &[Txn], observed: &[i64]) -> Option<usize> {
     let value = observed.last()?;
     txns.iter().position(|txn| txn.mops.iter().any(|mop| matches!(mop, Mop::Write(_, written) if written == value)))
 }
 
-/// Whether `a` is before `b` in its session, or `b` read from it.
+/// Returns whether `a` precedes `b` in their session, or `b` read from `a`.
 fn is_visible(txns: &[Txn], a: usize, b: usize) -> bool {
     let reads_from_a = |mop: &Mop| matches!(mop, Mop::Read(_, observed) if writer_of(txns, observed) == Some(a));
     a != b && (OrderConstraint::Sessions.precedes(&txns[a], &txns[b]) || txns[b].mops.iter().any(reads_from_a))

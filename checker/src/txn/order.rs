@@ -1,5 +1,6 @@
-//! Serializability and snapshot isolation of sessions: a search over how far each session has come (Biswas & Enea,
-//! OOPSLA 2019, sections 4 and 5: polynomial for a fixed number of sessions), bounded by states.
+//! Checks sessions for serializability and snapshot isolation by searching over the progress of each session (Biswas &
+//! Enea, OOPSLA 2019, sections 4 and 5). The search is polynomial for a fixed number of sessions, and visits a bounded
+//! number of states.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,34 +8,35 @@ use super::decode::Txns;
 use super::session::Sessions;
 use crate::{Cause, Evidence, Verdict};
 
-/// What is searched for.
+/// The kind of order to search for.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Level {
-    /// One order of whole transactions.
+    /// A serial order of whole transactions.
     Serial,
-    /// One order in which each transaction first reads all and later writes all, with no other writer of its keys
-    /// between.
+    /// An order in which each transaction first performs all its reads, and later all its writes. No other transaction
+    /// may write the same keys in between.
     Snapshot,
 }
 
-/// How many states are looked at before the answer is unknown.
+/// The maximum number of states to visit before the verdict becomes unknown.
 const MAX_STATES: usize = 300_000;
 
-/// How far a session has come: two for each transaction done, one more for one that has read but not written.
+/// The progress of each session: twice the number of finished transactions, plus one if the next transaction has read
+/// but not yet written.
 type State = Vec<u32>;
 
 struct Search<'s> {
     sessions: &'s Sessions,
     level: Level,
     real_time: Option<&'s Txns<'s>>,
-    /// For each version by key and writer, who reads it.
+    /// The readers of each version. A version is identified by its key and its writer.
     readers: BTreeMap<(u32, Option<u32>), Vec<u32>>,
-    /// Session and place of each transaction.
+    /// The session of each transaction, and its position in that session.
     session_position: Vec<(usize, u32)>,
     reads: Vec<BTreeSet<(u32, Option<u32>)>>,
 }
 
-/// Whether the order exists; with `real_time` one that keeps real time, too.
+/// Searches for an order that satisfies `level`. If `real_time` is given, the order must also respect real time.
 pub(crate) fn search(sessions: &Sessions, level: Level, real_time: Option<&Txns>) -> Verdict {
     let search = Search::new(sessions, level, real_time);
     let start = Frame::new(vec![0; sessions.txns_by_session.len()]);
@@ -51,7 +53,7 @@ pub(crate) fn search(sessions: &Sessions, level: Level, real_time: Option<&Txns>
         let session = *next_session;
         *next_session += 1;
         let Some(successor) = search.step(frame, session) else { continue };
-        // a step that only reads takes nothing away from the others: no other step need be tried before it
+        // A read-only step cannot block other sessions, so there is no need to try any other step first.
         if search.next_is_read_only(&frame.state, session) {
             *next_session = usize::MAX;
         }
@@ -72,7 +74,7 @@ pub(crate) fn search(sessions: &Sessions, level: Level, real_time: Option<&Txns>
     Verdict::Invalid(vec![Evidence { anomaly: anomaly.to_owned(), summary, steps, ..Evidence::default() }])
 }
 
-/// A state with the version that each key has in it.
+/// A search state, together with the current version of each key.
 #[derive(Clone)]
 struct Frame {
     state: State,
@@ -124,7 +126,7 @@ impl<'s> Search<'s> {
         self.next_txn(state, session).is_some_and(|txn| self.sessions.writes[txn].is_empty())
     }
 
-    /// Whether somebody was answered before this transaction was invoked, and has not had its turn.
+    /// Returns whether an unscheduled transaction completed before `txn` was invoked.
     fn is_blocked_by_real_time(&self, txns: &Txns, state: &State, txn: u32) -> bool {
         let invoked_at = txns.all[txn as usize].invoked_at;
         let next_txns = (0..state.len()).filter_map(|session| self.next_txn(state, session));
@@ -133,7 +135,7 @@ impl<'s> Search<'s> {
             .any(|other| txns.all[other as usize].completed_at.is_some_and(|completed_at| completed_at < invoked_at))
     }
 
-    /// The state after the session's next step, if it can take it now.
+    /// Returns the state after the next step of `session`, or `None` if that step is not possible yet.
     fn step(&self, frame: &Frame, session: usize) -> Option<Frame> {
         let txn = self.next_txn(&frame.state, session)?;
         if self.real_time.is_some_and(|txns| self.is_blocked_by_real_time(txns, &frame.state, txn)) {
@@ -148,7 +150,7 @@ impl<'s> Search<'s> {
                 return None;
             }
             if self.level == Level::Snapshot && !writes.is_empty() {
-                // two that write one key may not overlap
+                // Two transactions that write the same key must not overlap.
                 let is_in_progress = |other: usize| frame.state[other] % 2 == 1;
                 let has_conflict = (0..frame.state.len()).filter(|other| is_in_progress(*other)).any(|other| {
                     let other_writes = self.next_txn(&frame.state, other).map(|other| &self.sessions.writes[other]);
@@ -158,7 +160,7 @@ impl<'s> Search<'s> {
                 return (!has_conflict).then_some(successor);
             }
         }
-        // nobody may still have to read what is overwritten
+        // A version must not be overwritten while another transaction still has to read it.
         let has_yet_to_read = |reader: &u32| {
             let (session, position) = self.session_position[*reader as usize];
             *reader != txn && frame.state[session] <= 2 * position

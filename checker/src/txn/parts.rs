@@ -1,6 +1,8 @@
-//! Levels by their definitions: a history falls apart into transactions that may contradict each other, the strongly connected
-//! components of its dependencies, and each of these parts is held against [`definitions`](super::definitions). Where reads
-//! leave the order of versions open, every order is tried, as far as there are few.
+//! Checks isolation levels directly against their [`definitions`](super::definitions).
+//!
+//! The history is split into the strongly connected components of its dependency graph, because only transactions in
+//! one component can contradict each other. Each component is checked separately. If reads leave the version order
+//! undetermined, every order is tried, up to a limit.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,20 +13,21 @@ use super::model::{Model, Scope};
 use super::observed::Observations;
 use crate::{Cause, Evidence, Verdict};
 
-/// Larger parts are left to the search for cycles.
+/// The maximum number of transactions in a component. Larger components are left to the cycle search.
 const MAX_COMPONENT_TXNS: usize = 512;
-/// So many orders of versions are tried in a part.
+/// The maximum number of version orders tried for one component.
 const MAX_VERSION_ORDERS: usize = 5_040;
-/// As many transactions without a known order of versions are judged as one part.
+/// The maximum number of transactions in a history that is checked as a whole, without a known version order.
 const MAX_WHOLE_HISTORY_TXNS: usize = 16;
-/// As much work is done on a part, in steps that each look at 64 pairs of transactions.
+/// The maximum amount of work for one component, in steps that each process 64 pairs of transactions.
 const MAX_WORK_STEPS: usize = 60_000_000;
 
-/// What is known of each level; one that is missing was not decided.
+/// The verdict for each level. Undecided levels are absent.
 pub(crate) type LevelVerdicts = BTreeMap<Model, Verdict>;
 
 impl Observations {
-    /// Decides every level that it can, where `graph` has the dependencies of these transactions and their orders.
+    /// Decides as many levels as possible. `graph` must contain the data dependencies of `txns`, and their process and
+    /// real-time edges.
     pub(crate) fn decide(&self, txns: &Txns, graph: &Graph) -> LevelVerdicts {
         let mut verdicts = LevelVerdicts::new();
         for (scope, order) in [(Scope::Data, 0), (Scope::Process, PROCESS), (Scope::Realtime, REALTIME)] {
@@ -54,7 +57,7 @@ impl Observations {
         verdicts
     }
 
-    /// The levels that are broken because a transaction did not read back what it wrote.
+    /// Returns invalid verdicts for the levels that are violated because a transaction failed to read its own write.
     pub(crate) fn own_write_violations(&self) -> LevelVerdicts {
         let affected_levels = Model::ALL.iter().copied().filter(|level| level.reads_own_writes());
         let to_verdicts = |evidence: &Evidence| {
@@ -63,7 +66,8 @@ impl Observations {
         self.missed_own_write.as_ref().map_or_else(LevelVerdicts::new, to_verdicts)
     }
 
-    /// Decides every level by trying every order of versions; `None` if there are too many.
+    /// Decides every level by trying every version order of the whole history. Returns `None` if there are too many
+    /// transactions or orders.
     pub(crate) fn decide_exhaustively(&self, txns: &Txns) -> Option<LevelVerdicts> {
         let members: Vec<usize> = (0..self.took_effect.len()).filter(|txn| self.took_effect[*txn]).collect();
         if members.len() > MAX_WHOLE_HISTORY_TXNS {
@@ -81,7 +85,7 @@ impl Observations {
         Some(verdicts)
     }
 
-    /// The same, all versions in the order in which their transactions committed.
+    /// Returns a copy in which the versions of every key follow the commit order `commits`.
     pub(crate) fn with_commit_order(&self, commits: &[usize]) -> Observations {
         let mut ordered: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
         for txn in commits {
@@ -100,7 +104,7 @@ impl Observations {
         }
     }
 
-    /// The transactions of each component that has several.
+    /// Returns the transactions of each strongly connected component that has more than one.
     fn components(&self, graph: &Graph, mask: u8) -> Vec<Vec<usize>> {
         let (component, sizes) = graph.components(Traversal { mask, no_adjacent_rw: false });
         let mut members: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
@@ -112,7 +116,7 @@ impl Observations {
         members.into_values().filter(|members| members.len() > 1).collect()
     }
 
-    /// All that is known between these transactions, which are in order.
+    /// Extracts the subhistory of `members`, which must be sorted, with all known ordering between them.
     pub(crate) fn subhistory(&self, txns: &Txns, members: &[usize], scope: Scope) -> PartiallyOrdered {
         let local_index = |txn: &usize| members.binary_search(txn).ok();
         let reads = members.iter().map(|txn| {
@@ -153,14 +157,14 @@ impl Observations {
     }
 }
 
-/// A part in which some versions may come in any order after the others.
+/// A subhistory in which the order of some keys' last versions is unknown.
 pub(crate) struct PartiallyOrdered {
     subhistory: Subhistory,
     unordered: Vec<(u32, Vec<usize>)>,
 }
 
 impl PartiallyOrdered {
-    /// How many orders there are, if few enough to try them.
+    /// Returns the number of possible version orders, or `None` if there are too many to try.
     pub(crate) fn order_count(&self) -> Option<usize> {
         let size = self.subhistory.reads.len();
         let work = (size * size * size.div_ceil(64)).max(1);
@@ -171,7 +175,7 @@ impl PartiallyOrdered {
         orders.filter(|orders| *orders <= MAX_VERSION_ORDERS && orders.saturating_mul(work) <= MAX_WORK_STEPS)
     }
 
-    /// The part with every order of its versions.
+    /// Returns one copy of the subhistory for each possible version order, or `None` if there are too many.
     fn all_version_orders(self) -> Option<Vec<Subhistory>> {
         self.order_count()?;
         let mut candidate_orders = vec![self.subhistory.clone()];
@@ -190,7 +194,7 @@ impl PartiallyOrdered {
     }
 }
 
-/// Evidence against `level`, unless some of these orders of versions satisfies it.
+/// Returns evidence that `level` is violated, or `None` if at least one of the version orders satisfies it.
 fn check_level(candidate_orders: &[Subhistory], level: Model, txns: &Txns, members: &[usize]) -> Option<Evidence> {
     let mut first_violation = None;
     for candidate in candidate_orders {

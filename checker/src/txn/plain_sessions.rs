@@ -1,5 +1,5 @@
-//! Sessions of transactions on whole numbers, as large published histories are. They are read straight into the form in
-//! which they are judged.
+//! A compact representation of session histories with integer keys and values, which is the form of large published
+//! histories. Files are parsed directly into this representation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,30 +12,31 @@ use crate::compact::HistorySize;
 use crate::hash::BuildWordHasher;
 use crate::{Value, Verdict};
 
-/// A read or a write.
+/// A read or write within a transaction.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Step {
     pub(crate) is_write: bool,
     pub(crate) key: i64,
-    /// What was written or read; `None` where a read found nothing.
+    /// The value that was written or read, or `None` if a read found no value.
     pub(crate) value: Option<i64>,
 }
 
-/// Answered transactions, in the order of their sessions.
+/// Committed transactions, grouped by session and in session order.
 pub struct PlainSessions {
-    /// The number of the session of each transaction, and where its steps end.
+    /// For each transaction, its session number and the end of its range in `steps`.
     txns: Vec<(u64, usize)>,
     session_count: usize,
-    /// The steps, their keys by number.
+    /// The steps of all transactions. Their keys are indices into `keys`.
     steps: Vec<Step>,
     keys: Vec<i64>,
 }
 
-/// What a transaction did to a key last: it, and the value.
+/// The most recent write to a key, as `(transaction, value)`.
 type LastWrite = (u32, i64);
 
 impl PlainSessions {
-    /// For transactions of so many sessions, each with the number of its session and its steps.
+    /// Creates a history with `session_count` sessions. Each item of `txns` is a transaction's session number and
+    /// steps.
     pub(crate) fn new<'s>(session_count: usize, txns: impl Iterator<Item = (u64, &'s [Step])>) -> PlainSessions {
         let mut key_ids: HashMap<i64, i64, BuildWordHasher> = HashMap::default();
         let mut history = PlainSessions { txns: Vec::new(), session_count, steps: Vec::new(), keys: Vec::new() };
@@ -53,12 +54,12 @@ impl PlainSessions {
         history
     }
 
-    /// How much there is to judge.
+    /// Returns the size of the history.
     pub fn size(&self) -> HistorySize {
         HistorySize { operations: self.txns.len() as u64, processes: self.session_count, keys: 1 }
     }
 
-    /// What [`levels_up_to`](super::levels_up_to) says of them.
+    /// Returns the same verdicts as [`levels_up_to`](super::levels_up_to) would for this history.
     pub fn levels_up_to(&self, strongest: Model) -> BTreeMap<Model, Verdict> {
         let invalid_txn = match self.resolve_reads() {
             Ok(sessions) => {
@@ -68,7 +69,8 @@ impl PlainSessions {
             }
             Err(invalid_txn) => invalid_txn,
         };
-        // what is wrong with a read shows in the keys of its transaction, and is decided by the long way
+        // The keys of the offending transaction are enough to show why its read is invalid. Pass the steps on those
+        // keys to the general checker.
         let relevant_keys: Option<BTreeSet<i64>> = invalid_txn.map(|steps| steps.iter().map(|step| step.key).collect());
         let is_relevant = |step: &Step| relevant_keys.as_ref().is_none_or(|keys| keys.contains(&step.key));
         let keys: Vec<Value> = self.keys.iter().map(|key| Value::Int(*key)).collect();
@@ -91,14 +93,17 @@ impl PlainSessions {
         check_levels(&txns, strongest)
     }
 
-    /// The transactions, with the number of their session.
+    /// Returns the session number and the steps of each transaction.
     fn transactions(&self) -> impl Iterator<Item = (u64, &[Step])> {
         let start_offsets = [0].into_iter().chain(self.txns.iter().map(|(_, end)| *end));
         self.txns.iter().zip(start_offsets).map(|((session, end), begin)| (*session, &self.steps[begin..*end]))
     }
 
-    /// The sessions, if every read shows what one other transaction wrote last, or what its own did; else the steps of the first
-    /// transaction where that is not so, or nothing where writes can't be told apart.
+    /// Matches each read to its write and returns the resulting sessions. A read must return its own transaction's
+    /// latest write, another transaction's final write, or the initial value.
+    ///
+    /// On failure, returns the steps of the first transaction with an invalid read, or `None` if the written values are
+    /// not unique.
     fn resolve_reads(&self) -> Result<Sessions, Option<&[Step]>> {
         let mut sessions = Sessions { key_count: self.keys.len(), ..Sessions::default() };
         let mut last_write: Vec<Option<LastWrite>> = vec![None; self.keys.len()];
@@ -113,7 +118,7 @@ impl PlainSessions {
             for step in steps.iter().filter(|step| step.is_write) {
                 let (key, value) = (key_id(step), step.value.ok_or(None)?);
                 match last_write[key as usize].replace((txn, value)) {
-                    // nobody else may read what is overwritten at once
+                    // No other transaction may read a value that its own transaction overwrote.
                     Some((writer, previous_value)) if writer == txn => {
                         writers.insert((key, previous_value), OVERWRITTEN);
                     }
@@ -162,10 +167,10 @@ impl PlainSessions {
     }
 }
 
-/// Stands for the author of a value that its transaction overwrote.
+/// The sentinel writer of a value that its own transaction overwrote.
 const OVERWRITTEN: u32 = u32::MAX;
 
-/// The key by its number.
+/// Returns the key number of `step`.
 fn key_id(step: &Step) -> u32 {
     u32::try_from(step.key).expect("a file in memory has fewer than 2^32 keys")
 }

@@ -1,20 +1,22 @@
-//! Reads by a predicate inside transactions, as Elle's closed predicates have them: `[rp [= 0] {x 0}]` shows every key whose value
-//! matches, besides `insert`, `delete` and an `init` that says what the database held at first.
+//! Supports predicate reads in transactions, in the format of Elle's closed-predicate tests. `[rp [= 0] {x 0}]` returns
+//! every key whose value matches the predicate. These histories also contain `insert` and `delete` steps, and an `init`
+//! operation that gives the initial contents of the database.
 //!
-//! Such a read selects a version of every key, also of those that do not match (Adya 1999, section 4.4). A key that is not shown
-//! had a version that does not match: where there is only one, the read saw that one; where no version matches, it saw nothing that
-//! could tell. So a history becomes one of reads and writes of items.
+//! A predicate read selects a version of every key, including the keys that do not match (Adya 1999, section 4.4). A
+//! key that was not returned must have had a non-matching version. If there is only one such version, the read observed
+//! it. If no version matches, the read reveals nothing about that key. These rules convert the history into one of
+//! plain item reads and writes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Model;
 use crate::{Cause, Event, History, Kind, Operation, Outcome, Value, Verdict};
 
-/// What of a key's values a read asks for.
+/// The condition that a predicate read applies to each key's value.
 enum Predicate<'h> {
     All,
     Equal(&'h Value),
-    /// The numbers with this remainder by that divisor.
+    /// Matches integers by `(divisor, remainder)`.
     Remainder(i64, i64),
 }
 
@@ -46,24 +48,25 @@ impl<'h> Predicate<'h> {
     }
 }
 
-/// What a deleted key holds, as a value that is written.
+/// The placeholder value that a delete writes.
 const DELETED: &str = "deleted";
 
-/// The names of steps that only such histories have.
+/// The names of the steps that occur only in predicate histories.
 const PREDICATE_STEPS: [&str; 3] = ["rp", "insert", "delete"];
 
-/// A history without predicates.
+/// A predicate history converted to item reads and writes.
 pub(crate) struct ItemHistories {
-    /// What predicates saw is read by items.
+    /// The history in which each predicate read is replaced by item reads.
     pub(crate) with_predicates: History,
-    /// What predicates saw is left out.
+    /// The history in which predicate reads are omitted.
     pub(crate) without_predicates: History,
 }
 
-/// One version of a key: which operation wrote it, if any, and the value; none where the key is not there.
+/// One version of a key, as `(writing operation, value)`. The operation is `None` for the initial version, and the
+/// value is `None` if the key is absent.
 type Version = (Option<usize>, Option<Value>);
 
-/// The versions that each key had, in no order.
+/// All versions of each key, in no particular order.
 type VersionsByKey = BTreeMap<Value, Vec<Version>>;
 
 fn parse_step(step: &Value) -> Option<(&str, &Value, Option<&Value>)> {
@@ -78,7 +81,8 @@ fn parse_steps(transaction: &Value) -> impl Iterator<Item = (&str, &Value, Optio
     transaction.as_list().unwrap_or_default().iter().filter_map(parse_step)
 }
 
-/// The history by items, if it has predicates; an `Err` says why nobody can tell what they saw.
+/// Converts a predicate history to item reads and writes. Returns `None` if the history has no predicate operations,
+/// and an error if the versions that a read observed cannot be determined.
 pub(crate) fn to_item_histories(history: &History) -> Option<Result<ItemHistories, String>> {
     let uses_predicates =
         |event: &Event| &*event.f == "init" || parse_steps(&event.value).any(|(f, ..)| PREDICATE_STEPS.contains(&f));
@@ -115,14 +119,15 @@ pub(crate) fn to_item_histories(history: &History) -> Option<Result<ItemHistorie
     })
 }
 
-/// The levels of a history by items: the definition of repeatable read does not look at predicates.
+/// Decides every level for a converted history, using `check_levels` to check each variant. Repeatable read is decided
+/// without the predicate reads, because its definition ignores them.
 pub(crate) fn levels(
     items: &ItemHistories,
     check_levels: impl Fn(&History) -> BTreeMap<Model, Verdict>,
 ) -> BTreeMap<Model, Verdict> {
     let (mut levels, item_only_levels) =
         (check_levels(&items.with_predicates), check_levels(&items.without_predicates));
-    // what is committed is read by predicates too
+    // Repeatable read implies read committed, which does apply to predicate reads.
     let read_committed = levels[&Model::ReadCommitted].clone();
     let repeatable_read = &item_only_levels[&Model::RepeatableRead];
     let use_item_verdict = !read_committed.is_invalid() && !matches!(repeatable_read, Verdict::Valid { .. });
@@ -138,22 +143,24 @@ pub(crate) fn levels(
     levels
 }
 
-/// What is said of each level where nobody can tell what a predicate saw.
+/// Returns an unknown verdict for every level. This is used when the versions that a predicate observed cannot be
+/// determined.
 pub(crate) fn undecided(reason: &str) -> BTreeMap<Model, Verdict> {
     Model::ALL.iter().map(|level| (*level, Verdict::Unknown(Cause::Undecided(reason.to_owned())))).collect()
 }
 
-/// Who sees what the database held at first has read this key: so no version is older, whatever a level says of time.
+/// A marker key that `init` writes and that every committed transaction reads. The resulting dependency orders `init`
+/// first, even under levels that ignore real time.
 const INIT_MARKER_KEY: &str = "the `init` marker";
 
-/// What the database held at first, as writes.
+/// Converts the initial contents of the database to a list of writes.
 fn initial_writes(contents: &Value) -> Value {
     let write = |(key, value): (&Value, &Value)| item_step("w", key, value.clone());
     let marker_write = [item_step("w", &Value::text(INIT_MARKER_KEY), Value::Bool(true))];
     Value::list(contents.as_map().into_iter().flatten().map(write).chain(marker_write))
 }
 
-/// Whether the database was filled before all else, and something was read then.
+/// Returns whether `init` succeeded before any other operation began, and at least one later operation reads.
 fn begins_with_init(operations: &[Operation<'_>]) -> bool {
     let has_reads =
         |operation: &Operation<'_>| parse_steps(&operation.invocation.value).any(|(f, ..)| matches!(f, "r" | "rp"));
@@ -189,28 +196,28 @@ fn collect_versions(operations: &[Operation<'_>]) -> VersionsByKey {
             }
         }
     }
-    // what was there at first was never seen missing
+    // Only keys that `init` did not write start out absent.
     for (_, versions) in versions_by_key.iter_mut().filter(|(key, _)| !initial_keys.contains(key)) {
         versions.push((None, None));
     }
     versions_by_key
 }
 
-/// An end of a transaction.
+/// Converts the invocation or completion of one transaction to item reads and writes.
 struct TxnConverter<'u> {
     versions_by_key: &'u VersionsByKey,
-    /// The number and the index of the operation.
+    /// The operation's position among all operations. `index` is its history index.
     operation_number: usize,
     index: u64,
-    /// Whether it was answered here.
+    /// Whether this event is a successful completion, and so contains read results.
     has_results: bool,
-    /// Whether the database was filled before.
+    /// Whether `init` completed before all other operations.
     is_initialized: bool,
     with_predicates: bool,
 }
 
 impl TxnConverter<'_> {
-    /// The steps as reads and writes of items.
+    /// Converts the steps of `transaction` to item reads and writes.
     fn convert(&self, transaction: &Value) -> Result<Value, String> {
         let mut own_writes: BTreeMap<&Value, Option<Value>> = BTreeMap::new();
         let mut items = Vec::new();
@@ -256,8 +263,11 @@ impl TxnConverter<'_> {
         Ok(Value::list(items))
     }
 
-    /// The version that was seen of a key that a read did not show, where a value would have been shown if it `matches`; `None`
-    /// if any version explains it. No version at all is nil, which nobody reads who has to see one.
+    /// Infers which version a read observed for a key that it did not return. The read would have returned any value
+    /// that `matches` accepts.
+    ///
+    /// Returns `None` if every version explains the read, and an error if the choice is ambiguous. Returns nil if no
+    /// version explains the read, which is then an anomaly for a reader that must see a version.
     fn infer_omitted_version(
         &self,
         key: &Value,
@@ -305,8 +315,8 @@ mod tests {
     use crate::judge;
     use crate::models::Options;
 
-    /// Transactions of one process each, all at once, with the levels that hold and that do
-    /// not.
+    /// Runs `txns` concurrently, each on its own process. Asserts that the levels in `satisfied` are valid, and that
+    /// each level in `violated` reports the given anomaly.
     fn check(init: &str, txns: &[(&str, &str)], satisfied: &[&str], violated: &[(&str, &str)]) {
         let mut lines = vec![
             format!("{{:process 9 :type :invoke :f :init :value {{{init}}}}}"),
@@ -339,7 +349,7 @@ mod tests {
         ];
         let satisfied = ["read-committed", "snapshot-isolation", "repeatable-read"];
         check(":x 0 :y 0", &txns, &satisfied, &[("serializable", "serializable")]);
-        // Hermitage: two inserts that each look for the other's
+        // From Hermitage: each transaction queries for the row that the other inserts.
         let txns = [
             ("[:rp [:mod 3 0] nil] [:insert :x 42]", "[:rp [:mod 3 0] {}] [:insert :x 42]"),
             ("[:rp [:mod 3 0] nil] [:insert :y 30]", "[:rp [:mod 3 0] {}] [:insert :y 30]"),
@@ -363,7 +373,8 @@ mod tests {
 
     #[test]
     fn read_committed_allows_phantom_reads() {
-        // predicate-many-preceders of Hermitage: a second look shows what was inserted since
+        // Hermitage's predicate-many-preceders anomaly: the second query returns a row that was inserted after the
+        // first query.
         let txns = [
             ("[:rp [:= 30] nil] [:rp [:mod 3 0] nil]", "[:rp [:= 30] {}] [:rp [:mod 3 0] {:z 30}]"),
             ("[:insert :z 30]", "[:insert :z 30]"),

@@ -1,4 +1,5 @@
-//! Transactions with predicates against every serial order, on small histories of a store that shows old states.
+//! Compares the checker for predicate transactions with a brute-force search over serial orders. The small histories
+//! come from a store that serves stale states.
 
 use std::collections::BTreeMap;
 
@@ -13,17 +14,17 @@ type State = BTreeMap<i64, i64>;
 #[derive(Clone, Copy, Debug)]
 enum Step {
     Read(i64),
-    /// Shows all keys whose value has this remainder by two, or all.
+    /// Reads all keys whose value has this remainder modulo 2, or all keys for `None`.
     PredicateRead(Option<i64>),
     Write(i64, i64),
     Delete(i64),
 }
 
-/// The keys 0 and 1 are there at first.
+/// The initial contents of the store.
 const INITIAL_ROWS: [(i64, i64); 2] = [(0, 10), (1, 11)];
 
 impl Step {
-    /// Takes the step; returns what is asked and what is answered.
+    /// Applies the step to `state`, and returns its request and its response.
     fn run(self, state: &mut State) -> [Value; 2] {
         let item = |f: &str, key: Value, value: Value| Value::list([Value::text(f), key, value]);
         let map = |rows: State| Value::map(rows.into_iter().map(|(key, value)| (Value::Int(key), Value::Int(value))));
@@ -57,7 +58,7 @@ fn run(steps: &[Step], state: &mut State) -> [Value; 2] {
     [0, 1].map(|phase| Value::list(exchanges.iter().map(|step| step[phase].clone())))
 }
 
-/// Transactions that change each key once at most.
+/// Generates transactions that together modify each key at most once.
 fn generate_txns(rng: &mut SplitMix) -> Vec<Vec<Step>> {
     let mut random_below = |n: i64| i64::try_from(rng.below(n.cast_unsigned())).unwrap();
     let mut txns = vec![Vec::new(); usize::try_from(2 + random_below(2)).unwrap()];
@@ -87,7 +88,7 @@ fn serializability_matches_brute_force() {
     for seed in 0..random::history_count() / 4 {
         let rng = &mut SplitMix(seed);
         let txns = generate_txns(rng);
-        // each sees what some of those before it wrote
+        // Each transaction sees the writes of a random subset of the earlier transactions.
         let exchanges: Vec<[Value; 2]> = (0..txns.len())
             .map(|txn| {
                 let mut state = State::from(INITIAL_ROWS);

@@ -1,4 +1,4 @@
-//! Small random histories of transactions, of lists and of registers, for comparisons with brute force.
+//! Generates small random histories of list and register transactions, for comparison with brute-force checks.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,8 +6,8 @@ use std::time::Duration;
 use crate::history::random::SplitMix;
 use crate::{Actor, Event, History, Kind, Value};
 
-/// A step on one of two keys. A read has who wrote the version that it shows, apart from what its transaction wrote itself,
-/// and whether it shows that.
+/// A read or write of one of two keys. For a read, `from` is the other transaction whose version was observed, and
+/// `own` is whether the read observed its own transaction's write.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Step {
     Read { key: usize, from: Option<usize>, saw_own_write: bool },
@@ -23,7 +23,7 @@ pub(super) struct Txn {
     pub(super) steps: Vec<Step>,
 }
 
-/// Whether values are lists that grow, or registers that are overwritten.
+/// Whether keys hold append-only lists or registers.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum DataType {
     Lists,
@@ -33,7 +33,7 @@ pub(super) enum DataType {
 pub(super) struct Case {
     pub(super) data_type: DataType,
     pub(super) txns: Vec<Txn>,
-    /// Of lists the order of the appends to each key, as far as reads show it.
+    /// For lists, the order of the appends to each key, as far as reads reveal it.
     pub(super) lists: [Vec<usize>; 2],
 }
 
@@ -58,7 +58,7 @@ impl Case {
         for _ in 0..count {
             let mut steps: Vec<(bool, usize)> =
                 (0..=random_below(3)).map(|_| (random_below(2) == 0, random_below(2))).collect();
-            // each key is written once by a transaction
+            // A transaction writes each key at most once.
             for key in 0..2 {
                 let first = steps.iter().position(|step| *step == (true, key));
                 let mut index = 0;
@@ -94,7 +94,7 @@ impl Case {
                 let own_position = lists[key].iter().position(|writer| *writer == index);
                 let from = match (data_type, own_position) {
                     (DataType::Registers, _) if sees_own_write => None,
-                    // what was appended stands behind all that was there
+                    // The transaction's own element comes after all elements that were already in the list.
                     (DataType::Lists, Some(own_position)) if sees_own_write => {
                         own_position.checked_sub(1).map(|previous| lists[key][previous])
                     }
@@ -119,7 +119,7 @@ impl Case {
                 steps,
             });
         }
-        // a process does one thing after another
+        // The transactions of one process must not overlap.
         for index in 1..count {
             for previous in 0..index {
                 if txns[previous].process == txns[index].process && txns[previous].completed_at > txns[index].invoked_at

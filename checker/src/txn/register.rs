@@ -1,5 +1,6 @@
-//! Registers under reads and unique writes: the order of a key's versions is not shown by reads, so that it is pieced
-//! together from what the system is assumed to keep (Kingsbury & Alvaro, "Elle", VLDB 2020, section 5).
+//! Analyzes transactions that read registers and write unique values to them. Reads do not reveal a key's version
+//! order, so the order is inferred from assumptions about the system (Kingsbury & Alvaro, "Elle", VLDB 2020, section
+//! 5).
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,46 +17,48 @@ use super::versions::{Versions, external_accesses};
 use crate::hash::BuildWordHasher;
 use crate::{Checker, History, Value, Verdict};
 
-/// What is assumed about each key by itself, to learn the order of its versions. The initial version, no value, always
-/// comes first.
+/// The per-key assumptions that are used to infer version orders. The initial version (nil) always comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Assumptions {
-    /// Within a transaction that reads and then writes a key, the write directly follows what was read.
+    /// Writes follow reads: if a transaction reads and then writes a key, the written version directly follows the
+    /// version that was read.
     pub wfr_keys: bool,
-    /// Each key is sequentially consistent: versions follow the order of each process.
+    /// Each key is sequentially consistent, so its versions respect the order within each process.
     pub sequential_keys: bool,
-    /// Each key is linearizable: versions follow real time.
+    /// Each key is linearizable, so its versions respect real-time order.
     pub linearizable_keys: bool,
-    /// What a value is that was read and that nobody wrote.
+    /// How to interpret a value that was read but never written.
     pub unwritten: Unwritten,
 }
 
-/// What a value is that was read and that nobody wrote. No model decides it: our histories begin with empty keys, published ones
-/// may begin in the middle.
+/// How to interpret a value that was read but never written. This does not follow from the model: netsplit's histories
+/// begin with empty keys, but published histories may begin in the middle of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unwritten {
-    /// Garbage.
+    /// The read is a garbage read, which is an anomaly.
     Garbage,
-    /// What the key held before the history, if it is the only such value and nobody found the key empty.
+    /// The value is the key's initial value, provided that it is the only such value and no read found the key empty.
     Initial,
 }
 
 impl Assumptions {
-    /// All that strict serializability implies.
+    /// All assumptions that strict serializability implies.
     pub const ALL: Assumptions =
         Assumptions { wfr_keys: true, sequential_keys: true, linearizable_keys: true, unwritten: Unwritten::Garbage };
-    /// None of them.
+    /// No assumptions.
     pub const NONE: Assumptions = Assumptions {
         wfr_keys: false,
         sequential_keys: false,
         linearizable_keys: false,
         unwritten: Unwritten::Garbage,
     };
-    /// Those under which others publish what their histories are.
+    /// The assumptions behind the published verdicts of third-party histories.
     pub const PUBLISHED: Assumptions = Assumptions { unwritten: Unwritten::Initial, ..Assumptions::ALL };
 
-    /// Those that `model` implies, so that assuming them to refute it is sound. Where only committed values are read, a write
-    /// that came before what its transaction had read of the same key would close a cycle.
+    /// Returns the assumptions that `model` implies, which can therefore soundly be used to refute it.
+    ///
+    /// Read committed implies writes-follow-reads: a write ordered before the version that its own transaction read
+    /// would create a cycle.
     pub fn implied_by(model: Model) -> Assumptions {
         let implied = model.implied();
         Assumptions {
@@ -67,17 +70,17 @@ impl Assumptions {
     }
 }
 
-/// Judges transactions of reads and unique writes of registers.
+/// Checks transactions that read registers and write unique values to them.
 #[derive(Clone, Copy, Debug)]
 pub struct RwRegister {
-    /// The model that is claimed.
+    /// The model that the system claims to provide.
     pub expected: Model,
-    /// What is assumed about each key; a verdict against a model is one against the model or these assumptions.
+    /// The per-key assumptions. An invalid verdict means that either the model or one of these assumptions is violated.
     pub assumptions: Assumptions,
 }
 
 impl RwRegister {
-    /// Judges the claim with what the claim itself implies about each key.
+    /// Creates a checker for `expected` that uses only the assumptions that `expected` implies.
     pub fn expecting(expected: Model) -> RwRegister {
         RwRegister { expected, assumptions: Assumptions::implied_by(expected) }
     }
@@ -99,7 +102,7 @@ impl Checker for RwRegister {
     }
 }
 
-/// All anomalies of a history of reads and writes.
+/// Finds the anomalies in a history of register transactions.
 pub fn analyze(history: &History, assumptions: Assumptions) -> Analysis {
     let mut analysis = Analysis::default();
     let txns = match Txns::decode(history, "w") {
@@ -120,7 +123,7 @@ pub fn analyze(history: &History, assumptions: Assumptions) -> Analysis {
         None => txns,
         Some((_, problem)) => {
             analysis.problem = Some(problem.clone());
-            // the other registers may still show a contradiction
+            // The registers without duplicate writes may still reveal an anomaly.
             txns.without_keys(&duplicates.into_keys().collect())
         }
     };
@@ -137,7 +140,8 @@ pub fn analyze(history: &History, assumptions: Assumptions) -> Analysis {
     analysis.finish()
 }
 
-/// How a write of a value to a key compares with another: most values are whole numbers, and there are many.
+/// Compares writes by key, then by value. Integers have a fast path, because they are the most common values and
+/// histories are large.
 fn compare_writes(write: &(u32, &Value, u32, bool), (key, value): (u32, &Value)) -> Ordering {
     write.0.cmp(&key).then_with(|| match (write.1, value) {
         (Value::Int(a), Value::Int(b)) => a.cmp(b),
@@ -145,10 +149,12 @@ fn compare_writes(write: &(u32, &Value, u32, bool), (key, value): (u32, &Value))
     })
 }
 
-/// Who wrote which value of which key, and whether it overwrote it itself.
+/// An index of all writes in a history.
 pub(crate) struct Writes<'h> {
+    /// `(key, value, transaction, is_overwritten)`, sorted. The flag is set if the same transaction wrote the key
+    /// again.
     all: Vec<(u32, &'h Value, u32, bool)>,
-    /// Where the first write of each value stands.
+    /// The index in `all` of the first write of each key and value.
     first_index: HashMap<(u32, &'h Value), usize, BuildWordHasher>,
 }
 
@@ -164,7 +170,7 @@ impl<'h> Writes<'h> {
                 all.push((mop.key, mop.value, txn, false));
             }
         }
-        // of two writes of one value the one that may have happened comes first
+        // If a value was written twice, sort the aborted write last so that lookups find the other one.
         let is_aborted = |txn: u32| txns.outcome(txn) == TxnOutcome::Aborted;
         all.sort_by(|a, b| {
             compare_writes(a, (b.0, b.1)).then_with(|| (is_aborted(a.2), a.2).cmp(&(is_aborted(b.2), b.2)))
@@ -176,13 +182,14 @@ impl<'h> Writes<'h> {
         Writes { all, first_index }
     }
 
-    /// Who wrote this value, and whether it was overwritten at once.
+    /// Returns the transaction that wrote `value` to `key`, and whether that transaction later overwrote it.
     pub(crate) fn writer(&self, key: u32, value: &Value) -> Option<(u32, bool)> {
         let (_, _, txn, is_overwritten) = self.all[*self.first_index.get(&(key, value))?];
         Some((txn, is_overwritten))
     }
 
-    /// The keys of which reads can't tell two writes apart, each with the reason.
+    /// Returns the keys whose writes are ambiguous to readers, each with an error message. A key is ambiguous if a
+    /// value was written to it twice, or if nil was written to it.
     pub(crate) fn duplicate_writes(&self, txns: &Txns) -> BTreeMap<u32, String> {
         let is_not_aborted = |txn: u32| txns.outcome(txn) != TxnOutcome::Aborted;
         let duplicates = self.all.windows(2).filter(|pair| {
@@ -205,7 +212,8 @@ impl<'h> Writes<'h> {
         keys
     }
 
-    /// What each key held before the history: the only value read from it that nobody wrote, unless it was found empty.
+    /// Infers the value that each key had before the history began. This is the only value that was read from the key
+    /// but never written, unless a read found the key empty. The result is empty for [`Unwritten::Garbage`].
     pub(crate) fn initial_values(&self, txns: &Txns<'h>, unwritten: Unwritten) -> BTreeMap<u32, &'h Value> {
         if unwritten == Unwritten::Garbage {
             return BTreeMap::new();
@@ -314,7 +322,7 @@ fn add_dependency_edges(txns: &Txns, writes: &Writes, versions: &Versions, graph
     }
 }
 
-/// Why one transaction precedes another, in words.
+/// Describes in words why one transaction must precede another.
 fn explain(txns: &Txns, versions: &Versions, step: Dependency) -> String {
     let (a, b) = (txns.index(step.from), txns.index(step.to));
     let source_accesses = external_accesses(txns.mops(step.from));

@@ -1,5 +1,6 @@
-//! Every level of registers: by their definitions where there are few transactions, by the cycles of what can be inferred, by
-//! a bounded search that infers nothing, and by orders of versions that are likely.
+//! Decides every isolation level for a register history by combining four methods: the level definitions for small
+//! histories, cycle detection on inferred dependencies, a bounded search that infers nothing, and checks of likely
+//! version orders.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,14 +14,14 @@ use super::parts::LevelVerdicts;
 use super::register::{Assumptions, Unwritten, Writes, analyze};
 use crate::{Cause, History, Value, Verdict};
 
-/// Decides every level. If one is `is_level_named`, each is judged by no more than it implies itself of each key, and
-/// is valid only where
-/// that is proven; else what contradicts nothing that can be inferred counts as published: as valid, where no search
-/// decides.
+/// Returns a verdict for every level.
+///
+/// If `is_level_named` is set, the user requested a specific level. Each level is then checked using only the per-key
+/// assumptions that it implies, and is valid only if it is proven. Otherwise the verdicts follow published conventions:
+/// a level is valid if no inferred dependency contradicts it and no search decides it.
 ///
 /// With a named level, every key starts empty and a read of a value that was never written violates all levels. Without
-/// one, such a
-/// value may be the key's initial value (see [`Unwritten::Initial`]).
+/// one, such a value may be the key's initial value (see [`Unwritten::Initial`]).
 pub fn levels(history: &History, is_level_named: bool) -> BTreeMap<Model, Verdict> {
     levels_assuming(history, is_level_named, if is_level_named { Unwritten::Garbage } else { Unwritten::Initial })
 }
@@ -36,7 +37,7 @@ pub(crate) fn levels_assuming(
     let should_search = |model| is_level_named || model != Model::MonotonicAtomicView;
     let search = |model| exact.as_ref().filter(|_| should_search(model))?.decide(model);
     let needs_search = |inferred: &Verdict| *inferred == Verdict::VALID || matches!(inferred, Verdict::Unknown(_));
-    // these assumptions are what the strongest level implies; where it is proven, no weaker one is searched for
+    // These are the assumptions of the strongest level. If that level is proven, no weaker level needs a search.
     let mut analyses = vec![(published, analyze(history, published))];
     let strict_verdict =
         needs_search(&analyses[0].1.verdict(Model::StrictSerializable)).then(|| search(Model::StrictSerializable));
@@ -46,7 +47,7 @@ pub(crate) fn levels_assuming(
     let definition_verdicts =
         if is_level_named { decide_by_definition(history, unwritten) } else { LevelVerdicts::new() };
     let mut levels: BTreeMap<Model, Verdict> = BTreeMap::new();
-    // Each comes after all that it implies.
+    // Iterate from weakest to strongest, so that each level comes after the levels that it implies.
     for model in Model::ALL.iter().rev().copied() {
         if let Some(verdict) = definition_verdicts.get(&model) {
             levels.insert(model, verdict.clone());
@@ -80,7 +81,7 @@ pub(crate) fn levels_assuming(
             }
         }
     }
-    // publishers infer levels from cycles, which show no fractured read
+    // Published verdicts are inferred from cycles, which do not reveal fractured reads.
     let read_atomic_ruled_out = || {
         analyses.iter().any(|(used_assumptions, analyses)| {
             *used_assumptions == published && analyses.not.contains(&Model::ReadAtomic)
@@ -96,15 +97,17 @@ pub(crate) fn levels_assuming(
     levels
 }
 
-/// What is neither found to contradict a level nor searched through for it. Up to read committed that can't be: where what is
-/// read makes no cycle, versions in the order of their transactions make none either.
+/// Returns the unknown verdict for a level that was neither refuted nor searched exhaustively.
+///
+/// Levels up to read committed never need this. If the write-read dependencies are acyclic, ordering the versions by
+/// their transactions adds no cycle.
 fn unproven_verdict(model: Model) -> Verdict {
     let reason = format!("no violation of {model} was found, but the reads do not determine the order of all versions");
     Verdict::Unknown(Cause::Undecided(reason))
 }
 
-/// The levels that their definitions decide: all, if there are few orders of versions; else those that a likely one satisfies,
-/// and those that no order can save.
+/// Decides levels directly from their definitions. If there are few version orders, this decides every level. Otherwise
+/// it decides the levels that a likely version order satisfies, and the levels that every order violates.
 fn decide_by_definition(history: &History, unwritten: Unwritten) -> LevelVerdicts {
     let Ok(txns) = Txns::decode(history, "w") else { return LevelVerdicts::new() };
     let writes = Writes::new(&txns);
@@ -134,8 +137,8 @@ fn decide_by_definition(history: &History, unwritten: Unwritten) -> LevelVerdict
     verdicts
 }
 
-/// The transactions in the order of `sort_key`, but each after those that it read from; `None` if these read in a
-/// cycle.
+/// Orders the transactions by `sort_key`, except that each comes after the transactions that it read from. Returns
+/// `None` if the write-read dependencies form a cycle.
 fn likely_commit_order(
     txns: &Txns,
     observed: &Observations,

@@ -1,6 +1,6 @@
-//! Relations between a few hundred transactions, a bit for each pair.
+//! Binary relations over a few hundred transactions, stored as bit matrices.
 
-/// Which of so many things precede which.
+/// A binary relation over the integers `0..size`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Relation {
     size: usize,
@@ -9,7 +9,7 @@ pub(crate) struct Relation {
 }
 
 impl Relation {
-    /// The empty one.
+    /// Creates an empty relation.
     pub(crate) fn new(size: usize) -> Relation {
         let blocks_per_row = size.div_ceil(64);
         Relation { size, blocks_per_row, rows: vec![0; blocks_per_row * size] }
@@ -27,13 +27,13 @@ impl Relation {
         self.rows[from * self.blocks_per_row + to / 64] >> (to % 64) & 1 == 1
     }
 
-    /// What either relation says.
+    /// Returns the union of the two relations.
     pub(crate) fn union(&self, other: &Relation) -> Relation {
         let rows = self.rows.iter().zip(&other.rows).map(|(a, b)| a | b).collect();
         Relation { rows, ..*self }
     }
 
-    /// From where this leads in one step to where the other leads in one more.
+    /// Returns the composition of the two relations: one step in `self`, followed by one step in `other`.
     pub(crate) fn compose(&self, other: &Relation) -> Relation {
         let mut composed = Relation::new(self.size);
         for from in 0..self.size {
@@ -45,7 +45,7 @@ impl Relation {
         composed
     }
 
-    /// What follows in any number of steps from one on (Warshall 1962).
+    /// Returns the transitive closure (Warshall 1962).
     pub(crate) fn closure(&self) -> Relation {
         let mut closure = self.clone();
         for middle in 0..self.size {
@@ -60,14 +60,14 @@ impl Relation {
         closure
     }
 
-    /// A shortest cycle, each member once, if there is any.
+    /// Returns a shortest cycle, listing each member once, or `None` if the relation is acyclic.
     pub(crate) fn shortest_cycle(&self) -> Option<Vec<usize>> {
         let closure = self.closure();
         let members: Vec<usize> = (0..self.size).filter(|&node| closure.contains(node, node)).collect();
         members.iter().map(|&node| self.shortest_cycle_through(node, &members)).min_by_key(Vec::len)
     }
 
-    /// A shortest way from a member of a cycle back to it, through such members.
+    /// Returns a shortest cycle through `start`. `members` lists all nodes that lie on a cycle, including `start`.
     fn shortest_cycle_through(&self, start: usize, members: &[usize]) -> Vec<usize> {
         let mut predecessor = vec![usize::MAX; self.size];
         let mut queue = std::collections::VecDeque::from([start]);

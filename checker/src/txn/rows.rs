@@ -1,10 +1,11 @@
-//! Short lists by number, one behind the other: a history has a million transactions, and each would have lists of its own.
+//! Stores many short lists in one contiguous buffer. A history can have a million transactions, and each would
+//! otherwise allocate its own lists.
 
 use std::ops::Index;
 
 pub(crate) struct Rows<T> {
     items: Vec<T>,
-    /// Where each row ends.
+    /// The end offset of each row in `items`.
     ends: Vec<usize>,
 }
 
@@ -15,7 +16,7 @@ impl<T> Default for Rows<T> {
 }
 
 impl<T> Rows<T> {
-    /// Appends the next row.
+    /// Appends a row.
     pub(crate) fn push(&mut self, row: impl IntoIterator<Item = T>) {
         self.items.extend(row);
         self.ends.push(self.items.len());

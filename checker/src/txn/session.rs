@@ -1,8 +1,9 @@
-//! Levels of isolation of sessions of reads and unique writes, without any real time.
+//! Checks isolation levels for sessions of reads and unique writes, without using real time.
 //!
-//! Read committed, read atomic and causal: a history satisfies them if the session order, what each read forces, and
-//! what the level's axiom adds have no cycle (Biswas & Enea, OOPSLA 2019; Møldrup & Pavlogiannis, "AWDIT", PLDI 2025).
-//! The levels above are NP-hard and searched for within a bound (see [`super::order`]).
+//! A history satisfies read committed, read atomic or causal consistency if the session order, the write-read
+//! dependencies and the constraints from the level's axiom are acyclic (Biswas & Enea, OOPSLA 2019; Møldrup &
+//! Pavlogiannis, "AWDIT", PLDI 2025). The stronger levels are NP-hard to check, and use a bounded search (see
+//! [`super::order`]).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,42 +16,45 @@ use super::rows::Rows;
 use super::versions::external_accesses;
 use crate::{Cause, Evidence, History, Value, Verdict};
 
-/// The levels that [`levels`] decides, the weakest first.
+/// The levels that [`levels`] decides, from weakest to strongest.
 pub const LEVELS: [Model; 5] =
     [Model::ReadCommitted, Model::ReadAtomic, Model::Causal, Model::SnapshotIsolation, Model::Serializable];
 
-/// A read of another transaction's write, in the order in which the reader read.
+/// A read of another transaction's write, or of the initial version.
 pub(super) struct Read {
     pub(super) key: u32,
-    /// `None` is the initial version, which comes before every write.
+    /// The transaction that wrote the value, or `None` for the initial version, which precedes every write.
     pub(super) from: Option<u32>,
 }
 
-/// The sessions with what each transaction reads and writes.
+/// The sessions of a history, with the reads and writes of each transaction.
 #[derive(Default)]
 pub(crate) struct Sessions {
-    /// Per transaction, its session's number and its predecessor in it.
+    /// For each transaction, its predecessor in its session.
     pub(crate) predecessors: Vec<Option<u32>>,
-    /// How many keys there are.
+    /// The number of keys.
     pub(super) key_count: usize,
-    /// Per transaction, the keys it writes, sorted.
+    /// For each transaction, the sorted keys that it writes.
     pub(crate) writes: Rows<u32>,
+    /// For each transaction, its reads in execution order.
     pub(super) reads: Rows<Read>,
-    /// Whether a transaction surely or possibly happened.
+    /// For each transaction, whether it took effect or may have taken effect.
     pub(crate) is_present: Vec<bool>,
-    /// The sessions: transactions in order.
+    /// The transactions of each session, in order.
     pub(crate) txns_by_session: Vec<Vec<u32>>,
 }
 
-/// Decides each of [`LEVELS`] for `history`, a history of sessions: a process is a session, and only its order counts.
+/// Decides each of [`LEVELS`] for `history`. Each process is treated as a session, and only the order within a session
+/// matters.
 pub fn levels(history: &History) -> BTreeMap<Model, Verdict> {
     levels_up_to(history, Model::Serializable)
 }
 
-/// As many transactions are also held against levels that nobody asked for: these are searched for.
+/// The maximum number of transactions for which levels stronger than the requested level are also checked. Those levels
+/// may need a search.
 const MAX_TXNS_FOR_ALL_LEVELS: usize = 200;
 
-/// The same up to one level, and of those above it where there are few transactions.
+/// Like [`levels`], but stops at `strongest` unless the history is small.
 pub fn levels_up_to(history: &History, strongest: Model) -> BTreeMap<Model, Verdict> {
     let undecided = |problem: String| Verdict::Unknown(Cause::Undecided(problem));
     match Txns::decode(history, "w") {
@@ -59,14 +63,14 @@ pub fn levels_up_to(history: &History, strongest: Model) -> BTreeMap<Model, Verd
     }
 }
 
-/// The levels that are decided where one is named.
+/// Returns the levels to decide when `strongest` is the requested level.
 pub(super) fn levels_to_check(strongest: Model, txns: &Txns) -> &'static [Model] {
     let cutoff =
         LEVELS.iter().position(|level| *level == strongest).filter(|_| txns.all.len() > MAX_TXNS_FOR_ALL_LEVELS);
     cutoff.map_or(&LEVELS[..], |index| &LEVELS[..=index])
 }
 
-/// [`levels_up_to`] of transactions.
+/// Like [`levels_up_to`], but for decoded transactions.
 pub(super) fn check_levels(txns: &Txns, strongest: Model) -> BTreeMap<Model, Verdict> {
     let requested_levels = levels_to_check(strongest, txns);
     let for_all_levels = |verdict: &Verdict| requested_levels.iter().map(|level| (*level, verdict.clone())).collect();
@@ -83,8 +87,8 @@ pub(super) fn check_levels(txns: &Txns, strongest: Model) -> BTreeMap<Model, Ver
 }
 
 impl Sessions {
-    /// An `Err` is evidence of a read that no level explains. If they are not `keep_session_order`, every transaction
-    /// is one of its own.
+    /// Groups `txns` into sessions. If `keep_session_order` is `false`, each transaction forms its own session. Returns
+    /// evidence as the error if a read is invalid at every level.
     pub(super) fn new(txns: &Txns, writes: &Writes, keep_session_order: bool) -> Result<Sessions, Box<Evidence>> {
         let count = txns.all.len();
         let (predecessors, is_present) = (vec![None; count], vec![false; count]);
@@ -106,7 +110,8 @@ impl Sessions {
             }
             sessions.predecessors[txn as usize] = sessions.txns_by_session[session].last().copied();
             sessions.txns_by_session[session].push(txn);
-            // what was not answered may take effect at any later time: a process that goes on is another session
+            // An indeterminate transaction may take effect at any later time, so the process's later transactions form
+            // a new session.
             if outcome == TxnOutcome::Indeterminate || !keep_session_order {
                 session_by_process.remove(&txns.all[txn as usize].process);
             }
@@ -114,20 +119,21 @@ impl Sessions {
         Ok(sessions)
     }
 
-    /// The transactions whose writes of each key were read, with the key, each once; `None` is the initial version.
+    /// Returns the distinct `(key, writer)` pairs that `txn` read. A writer of `None` means the initial version.
     pub(crate) fn read_from(&self, txn: u32) -> BTreeSet<(u32, Option<u32>)> {
         self.reads[txn].iter().map(|read| (read.key, read.from)).collect()
     }
 
-    /// Decides these levels, the weakest first; evidence names the operations of `txns`.
+    /// Decides the levels in `requested_levels`, which must be ordered from weakest to strongest. Evidence refers to
+    /// the operations of `txns`.
     pub(super) fn levels(&self, requested_levels: &[Model], txns: &Txns) -> BTreeMap<Model, Verdict> {
-        // the strongest level for which nothing is searched: where it holds, the weaker ones do
+        // Start with the strongest level that needs no search. If it holds, so do the weaker levels.
         let strongest_cheap_level = requested_levels[requested_levels.len().min(3) - 1];
         let cheap_level_verdict = self.decide(strongest_cheap_level, txns);
         let mut verdicts = BTreeMap::new();
         let mut violation: Option<Verdict> = None;
         for level in requested_levels.iter().copied() {
-            // whatever breaks a level breaks the stronger ones after it
+            // A violation of one level also violates every stronger level.
             let is_known = level == strongest_cheap_level
                 || strongest_cheap_level.implied().contains(&level) && cheap_level_verdict == Verdict::VALID;
             let decide = || if is_known { cheap_level_verdict.clone() } else { self.decide(level, txns) };
@@ -148,7 +154,7 @@ impl Sessions {
         }
     }
 
-    /// Whether the order that a level's axiom forces has no cycle.
+    /// Checks that the ordering constraints from the axiom of `level` are acyclic.
     pub(super) fn check_axiom(&self, level: Model, txns: &Txns) -> Verdict {
         let mut graph = Builder::new(self.is_present.len());
         let mut stale_initial_read: Option<(u32, u32)> = None;
@@ -202,8 +208,8 @@ impl Sessions {
     }
 }
 
-/// The reads of other transactions' writes; an `Err` for a read that contradicts its own transaction, or that was never
-/// written, or not for good.
+/// Returns the reads in `txn` that observe other transactions or the initial version. Returns evidence as the error if
+/// a read contradicts its own transaction, or returns a value that is unwritten, aborted or intermediate.
 fn external_reads(txns: &Txns, writes: &Writes, txn: u32) -> Result<Vec<Read>, Box<Evidence>> {
     let mut own_writes: BTreeMap<u32, &Value> = BTreeMap::new();
     let mut reads = Vec::new();
@@ -245,7 +251,7 @@ fn external_reads(txns: &Txns, writes: &Writes, txn: u32) -> Result<Vec<Read>, B
     Ok(reads)
 }
 
-/// Evidence against a level.
+/// Builds the evidence for a violation of `level`.
 pub(crate) fn evidence(level: Model, summary: String, mut operations: Vec<u64>, mut steps: Vec<String>) -> Evidence {
     operations.sort_unstable();
     operations.dedup();

@@ -1,13 +1,15 @@
-//! Every small history of transactions: up to three of them, of up to three steps each and six in all, on two keys, with every
-//! answer that reads can give, every order in time and process, and writers that were never answered. Of two histories that
-//! differ in the names of keys or transactions alone one is enough.
+//! Enumerates all small transaction histories. A history has up to three transactions on two keys, with up to three
+//! steps each and six in total.
+//!
+//! The enumeration covers every possible read result, every real-time order, every assignment to processes, and
+//! unacknowledged writers. It skips histories that differ only in the names of keys or transactions.
 
 use super::definitions_oracle_tests::permutations;
 use super::random_cases_tests::{Case, DataType, Step, Txn};
 
 const MAX_STEPS: usize = 6;
 
-/// The steps of a transaction: whether it writes, and the key.
+/// The steps of a transaction, as `(is_write, key)`.
 type Shape = Vec<(bool, usize)>;
 
 fn shapes() -> Vec<Shape> {
@@ -15,7 +17,7 @@ fn shapes() -> Vec<Shape> {
     for _ in 0..3 {
         let extensions = |shape: &Shape| {
             let steps = [(true, 0), (true, 1), (false, 0), (false, 1)].into_iter();
-            // each key is written once by a transaction
+            // A transaction writes each key at most once.
             let steps = steps.filter(|step| !step.0 || !shape.contains(step));
             steps.map(|step| [&shape[..], &[step]].concat()).collect::<Vec<_>>()
         };
@@ -26,7 +28,7 @@ fn shapes() -> Vec<Shape> {
     shapes
 }
 
-/// Sets of transactions, each once.
+/// Returns each distinct combination of transaction shapes.
 fn shape_combinations() -> Vec<Vec<Shape>> {
     let shapes = shapes();
     let (mut frontier, mut sets): (Vec<Vec<Shape>>, Vec<Vec<Shape>>) = (vec![Vec::new()], Vec::new());
@@ -49,7 +51,7 @@ fn shape_combinations() -> Vec<Vec<Shape>> {
     sets
 }
 
-/// When transactions begin and end, by whom they are, and which are answered.
+/// The interval and process of each transaction, and whether it is acknowledged.
 #[derive(Clone)]
 struct Timing {
     txn_intervals: Vec<(usize, usize)>,
@@ -73,7 +75,7 @@ impl Timing {
     }
 }
 
-/// All lists of `count` of these.
+/// Returns all sequences of `count` elements of `items`, with repetition.
 fn tuples<T: Clone>(items: &[T], count: usize) -> Vec<Vec<T>> {
     (0..count).fold(vec![Vec::new()], |tuples, _| {
         let extensions = |tuple: &Vec<T>| {
@@ -83,9 +85,9 @@ fn tuples<T: Clone>(items: &[T], count: usize) -> Vec<Vec<T>> {
     })
 }
 
-/// Every order of so many transactions in time, with every way in which processes can have done them.
+/// Returns every real-time order of `count` transactions, combined with every possible assignment to processes.
 fn timings(count: usize) -> Vec<Timing> {
-    // so many points are enough for every order of intervals
+    // `count` points in time are enough to produce every interval order.
     let intervals: Vec<(usize, usize)> =
         (0..count).flat_map(|begin| (begin..count).map(move |end| (2 * begin, 2 * end + 1))).collect();
     let processes: Vec<u64> = (0..count as u64).collect();
@@ -109,14 +111,14 @@ fn timings(count: usize) -> Vec<Timing> {
     timings.into_values().collect()
 }
 
-/// What a read can show: who wrote the version, and whether it shows what its transaction wrote itself.
+/// Returns every possible result of the read at step `index` of `txn`.
 fn possible_reads(data_type: DataType, set: &[Shape], lists: &[Vec<usize>; 2], txn: usize, index: usize) -> Vec<Step> {
     let key = set[txn][index].1;
     let has_written = set[txn][..index].contains(&(true, key));
     let step = |from, own_write_read| Step::Read { key, from, saw_own_write: own_write_read };
     let other_writers: Vec<usize> = match data_type {
         DataType::Registers => lists[key].iter().copied().filter(|writer| *writer != txn).collect(),
-        // what was appended stands behind all that was there
+        // The transaction's own element comes after all elements that were already in the list.
         DataType::Lists => lists[key].iter().copied().take_while(|writer| *writer != txn).collect(),
     };
     let own_write_read = match data_type {
@@ -127,7 +129,7 @@ fn possible_reads(data_type: DataType, set: &[Shape], lists: &[Vec<usize>; 2], t
     other_writers.chain(has_written.then_some(own_write_read)).collect()
 }
 
-/// Calls `visit` with one of so many of all histories, evenly taken; returns how many those were.
+/// Calls `visit` for one out of each `stride` histories, evenly spaced. Returns the number of histories visited.
 pub(super) fn for_each_history(data_type: DataType, stride: u64, mut visit: impl FnMut(&Case)) -> u64 {
     let timings: Vec<Vec<Timing>> = (0..=3).map(timings).collect();
     let (mut range_start, mut next_index, mut visited) = (0, 0, 0);

@@ -1,9 +1,9 @@
-//! Swaps: whatever two objects exchange their values, all of them together hold the same values in every snapshot, each
-//! once. The bank of transfers with values that can be told apart.
+//! Checks the swap workload, in which pairs of objects exchange their values. Every snapshot must contain the same
+//! values, each exactly once. This is like the bank workload, but with distinguishable values.
 //!
-//! A snapshot that shows one value twice and misses another saw half of a swap. If a later one is whole again, only the
-//! read was not atomic: a fractured read (Bailis et al., "Scalable Atomic Visibility with RAMP Transactions", SIGMOD 2014).
-//! If none is, half of the swap is all that there is.
+//! A snapshot that has one value twice and lacks another saw half of a swap. If a later snapshot is consistent again,
+//! only the read was not atomic. That is a fractured read (Bailis et al., "Scalable Atomic Visibility with RAMP
+//! Transactions", SIGMOD 2014). If no later snapshot is consistent, the swap itself was only half applied.
 
 use std::collections::BTreeMap;
 
@@ -12,23 +12,24 @@ use crate::finding::{Finding, record};
 use crate::history::Operation;
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
-/// The checker: `create` takes a value that nothing else creates, `swap` the names of two objects, `read` answers a map from
-/// object to value. Each key is a group of objects of its own.
+/// Checks that swaps are atomic. `create` takes a unique value, `swap` takes the names of two objects, and `read`
+/// returns a map from object to value. Each key is an independent group of objects.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Swaps;
 
-/// What happened to one group.
+/// The operations on one group of objects.
 #[derive(Default)]
 struct Group<'h> {
-    /// The values, with their creations.
+    /// Maps each value to the operation that created it.
     creations: BTreeMap<&'h Value, Operation<'h>>,
     swaps: Vec<Operation<'h>>,
     snapshots: Vec<(Operation<'h>, &'h BTreeMap<Value, Value>)>,
 }
 
-/// Every group, and why the first snapshot that means nothing means nothing. An `Err` for what leaves open what there is.
+/// The groups by key, and the parse error of the first malformed snapshot, if any.
 type Groups<'h> = (BTreeMap<&'h Value, Group<'h>>, Option<String>);
 
+/// Groups the operations by key. Returns an error if the set of existing values cannot be determined.
 fn group_operations(history: &History) -> Result<Groups<'_>, String> {
     let (mut groups, mut parse_error) = (BTreeMap::<&Value, Group<'_>>::new(), None);
     for operation in history.operations().map_err(|error| error.to_string())? {
@@ -55,11 +56,11 @@ fn group_operations(history: &History) -> Result<Groups<'_>, String> {
     Ok((groups, parse_error))
 }
 
-/// How a snapshot differs from the values that there are.
+/// The way in which a snapshot differs from the set of created values.
 enum SnapshotDefect<'h> {
-    /// Nobody created it.
+    /// The snapshot contains a value that had not been created.
     Unexpected(&'h Value),
-    /// What is there more than once, and what was acknowledged before and is not there.
+    /// The snapshot contains a value more than once, or lacks a value whose creation was acknowledged before the read.
     Torn { duplicate: Option<&'h Value>, missing: Option<&'h Value> },
 }
 
@@ -75,7 +76,7 @@ impl<'h> Group<'h> {
             return Some(SnapshotDefect::Unexpected(unexpected));
         }
         let duplicate = counts.iter().find(|(_, count)| **count > 1).map(|(value, _)| *value);
-        // what was created without an answer, or at the same time, may be there or not
+        // A value may be absent if its creation was indeterminate or concurrent with the read.
         let created_before_read = |create: &Operation<'_>| {
             matches!(create.outcome(), Outcome::Ok(_)) && create.completed_at < Some(read.invoked_at)
         };
@@ -85,7 +86,7 @@ impl<'h> Group<'h> {
         (duplicate.is_some() || missing.is_some()).then_some(SnapshotDefect::Torn { duplicate, missing })
     }
 
-    /// The first snapshot of each kind of contradiction.
+    /// Returns a finding for the first snapshot with each kind of anomaly.
     fn find_anomalies(&self, key: &Value) -> Vec<Finding> {
         let checked_snapshots: Vec<_> =
             self.snapshots.iter().map(|(read, snapshot)| (read, *snapshot, self.find_defect(read, snapshot))).collect();
@@ -180,7 +181,7 @@ impl<'h> Group<'h> {
         Finding::new(Box::new(anomaly), evidence)
     }
 
-    /// What is known of the other half of a swap when no later snapshot is whole.
+    /// Describes what is known about the other half of a swap when no later snapshot is consistent.
     fn describe_unrepaired_swap(&self, read: &Operation<'h>) -> &'static str {
         let is_last = self.snapshots.iter().all(|(other, _)| Some(other.invoked_at) <= read.completed_at);
         if is_last {
@@ -209,7 +210,7 @@ fn swapped_objects<'h>(swap: &Operation<'h>) -> &'h [Value] {
     swap.invocation.value.as_list().unwrap_or_default()
 }
 
-/// What a snapshot that is whole says of an earlier one that was not.
+/// Describes what the consistent snapshot `next_consistent` implies about the earlier inconsistent `read`.
 fn describe_recovery(read: &Operation<'_>, suspect: Option<&Operation<'_>>, next_consistent: &Operation<'_>) -> String {
     let index = read.index();
     let completed_before_read = |swap: &Operation<'_>| swap.completed_at.is_some_and(|end| end < read.invoked_at);
@@ -243,7 +244,7 @@ impl Checker for Swaps {
             Err(reason) => return Verdict::Unknown(Cause::Undecided(reason)),
         };
         let anomalies: Vec<Finding> = groups.iter().flat_map(|(key, group)| group.find_anomalies(key)).collect();
-        // a snapshot that began before any swap could not have seen half of one
+        // A snapshot that completed before the first swap began could not have seen half of a swap.
         let was_exercised = |group: &Group<'_>| {
             let first_swap_at = group.swaps.first().map(|swap| swap.invoked_at);
             first_swap_at.is_some_and(|first_swap_at| {

@@ -1,4 +1,4 @@
-//! Histories of appends in shorthand, on both sides of every line.
+//! Tests the transaction checkers with small valid and invalid histories, written in a shorthand notation.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,8 +7,8 @@ use super::*;
 use crate::Checker as _;
 use crate::{Actor, Event, History, Kind, Value};
 
-/// `i0 ax1,ry12` invokes `[append x 1] [r y [1 2]]` in process 0; `o`, `f` and `n` answer, fail and lose it. `wx1` writes
-/// and `rx=1` reads a register.
+/// Parses a history in shorthand. `i0 ax1,ry12` invokes `[append x 1] [r y [1 2]]` on process 0. The prefixes `o`, `f`
+/// and `n` complete a transaction as `ok`, `fail` and `info`. For registers, `wx=1` is a write and `rx=1` is a read.
 pub(super) fn history(lines: &str) -> History {
     let mut in_flight = std::collections::BTreeMap::new();
     let mut events = Vec::new();
@@ -41,7 +41,8 @@ pub(super) fn history(lines: &str) -> History {
     History { events }
 }
 
-/// Transactions that all overlap, one process each; a leading `!` fails one and `?` loses one.
+/// Builds a history in which all transactions overlap, each on its own process. A leading `!` makes a transaction fail,
+/// and `?` makes it indeterminate.
 pub(super) fn concurrent(txns: &str) -> History {
     let mut lines = Vec::new();
     for is_completion in [false, true] {
@@ -119,7 +120,7 @@ fn finds_g_single_in_a_fractured_read() {
     let analysis = check(&concurrent("ax1,ay1 rx1,ry rx1,ry1"), &["G-single", "fractured-read"]);
     assert!(analysis.not.contains(&Model::SnapshotIsolation) && analysis.not.contains(&Model::ReadAtomic));
     assert!(!analysis.not.contains(&Model::ReadCommitted));
-    // what nobody ever read was missed, too
+    // The reader misses the append even if no read ever observes that append.
     check(&concurrent("ax1,ay1 rx1,ry"), &["G-single", "fractured-read"]);
 }
 
@@ -134,7 +135,7 @@ fn finds_write_skew_which_snapshot_isolation_allows() {
 fn write_skew_with_unread_appends_to_one_list_violates_snapshot_isolation() {
     let skew = analyze_list_append(&concurrent("rx,ay1,az1 ry,ax1,az2"));
     assert_eq!(skew.verdict(Model::SnapshotIsolation), crate::Verdict::VALID, "the form used in published histories");
-    // whoever came first in z, the other missed the append of it
+    // Whichever transaction appended to `z` first, the other one missed its writes.
     for model in [Model::SnapshotIsolation, Model::ParallelSnapshotIsolation] {
         assert!(skew.proven(model).is_invalid(), "{model}");
     }
@@ -187,7 +188,7 @@ fn finds_intermediate_and_impossible_reads() {
 
 #[test]
 fn two_orders_of_one_list_are_incompatible() {
-    // whoever reads both in another order missed neither
+    // A read that returns both elements in a different order missed neither, so there is no anti-dependency.
     check(&concurrent("ax1 ax2 rx12 rx21"), &["incompatible-order"]);
 }
 
@@ -285,24 +286,24 @@ fn session_levels_ignore_real_time() {
     let serial = "i0 wx=1 o0 wx=1 i1 rx= o1 rx= i1 rx=1 o1 rx=1";
     assert_eq!(satisfied_levels(serial).len(), LEVELS.len());
     assert!(satisfied_levels("i0 rx=1 o0 rx=1").is_empty());
-    // a split read: one effect of a transaction is seen without the other
+    // A fractured read: one effect of a transaction is visible without the other.
     assert_eq!(
         satisfied_levels("i0 wx=1,wy=1 o0 wx=1,wy=1 i1 wx=2,wy=2 o1 wx=2,wy=2 i2 rx=1,ry=2 o2 rx=1,ry=2"),
         ["read-committed"]
     );
-    // a long fork: two readers see two writes in different orders
+    // A long fork: two readers see two writes in different orders.
     let fork = "i0 wx=1 o0 wx=1 i1 wy=1 o1 wy=1 i2 rx=1,ry= o2 rx=1,ry= i3 rx=,ry=1 o3 rx=,ry=1";
     assert_eq!(satisfied_levels(fork), ["read-committed", "read-atomic", "causal"]);
-    // write skew: each reads what the other overwrites
+    // Write skew: each transaction reads the key that the other overwrites.
     let skew = "i0 rx=,wy=1 o0 rx=,wy=1 i1 ry=,wx=1 o1 ry=,wx=1";
     assert_eq!(satisfied_levels(skew), ["read-committed", "read-atomic", "causal", "snapshot-isolation"]);
-    // a lost update
+    // A lost update.
     let lost_update = "i0 rx=,wx=1 o0 rx=,wx=1 i1 rx=,wx=2 o1 rx=,wx=2";
     assert_eq!(satisfied_levels(lost_update), ["read-committed", "read-atomic", "causal"]);
-    // what was not answered may happen after what its process does next
+    // An indeterminate write may take effect after later operations of its process.
     let late_write = "i0 wx=1 n0 wx=1 i0 rx= o0 rx= i1 rx=1 o1 rx=1";
     assert_eq!(satisfied_levels(late_write).len(), LEVELS.len());
-    // the effect is seen, its cause is not
+    // A causality violation: the effect is visible, but its cause is not.
     let missing_cause = "i0 wx=1 o0 wx=1 i1 rx=1,wy=1 o1 rx=1,wy=1 i2 ry=1 o2 ry=1 i2 rx= o2 rx=";
     assert_eq!(satisfied_levels(missing_cause), ["read-committed", "read-atomic"]);
 }
@@ -350,7 +351,7 @@ fn registers_are_also_checked_without_an_inferred_version_order() {
         assert_eq!(verdict_name(mixed_read, model), "invalid", "{model}");
     }
     assert_eq!(verdict_name(mixed_read, Model::ReadCommitted), "valid");
-    // without real time, and with a blind write, a skew is no serial order
+    // Write skew has no serial order even without real-time constraints, and even with a blind write.
     let skew = "i0 wx=1,wy=1 i1 rx=,wy=2 i2 ry=,wx=2 o0 wx=1,wy=1 o1 rx=1,wy=2 o2 ry=1,wx=2";
     let blind_writes = "i0 wx=1,wz=1,ry= i1 wx=2,wy=2,rz= o0 wx=1,wz=1,ry= o1 wx=2,wy=2,rz=";
     for (history, model, expected) in [
@@ -366,7 +367,8 @@ fn registers_are_also_checked_without_an_inferred_version_order() {
         (verdict_name(skew, Model::Prefix), verdict_name(blind_writes, Model::SnapshotIsolation)),
         ("valid", "invalid")
     );
-    // what reads two versions of a key is called no anomaly of a repeatable read by those who publish such
+    // A fuzzy read returns two versions of one key. Published verdicts do not count it against repeatable read, but the
+    // definition does.
     let fuzzy = "i0 wx=1 i1 wx=2 i2 rx=,rx= o0 wx=1 o1 wx=2 o2 rx=1,rx=2";
     assert_eq!(verdict_name(fuzzy, Model::ReadCommitted), "valid");
     assert_eq!(
@@ -374,7 +376,7 @@ fn registers_are_also_checked_without_an_inferred_version_order() {
         ("invalid", "invalid")
     );
     assert_eq!(verdict_name(fuzzy, Model::ReadAtomic), "invalid");
-    // a write follows what its transaction read already where reads are committed
+    // If only committed values are read, a write is ordered after the version that its transaction read.
     let write_follows_read = "i0 wy=1 i1 ry=,wx=1,wy=2 i2 rx=,ry= o0 wy=1 o1 ry=1,wx=1,wy=2 o2 rx=1,ry=1";
     assert_eq!(
         (
@@ -392,7 +394,7 @@ fn registers_are_also_checked_without_an_inferred_version_order() {
     assert_eq!(verdict_name(fractured, Model::MonotonicAtomicView), "invalid", "y was written with x");
     assert_eq!(verdict_name(fractured, Model::CursorStability), "valid");
     assert_eq!(verdict_name(fractured, Model::ReadAtomic), "invalid");
-    // the write of 3 is before the read of it and after the one that was answered: only real time contradicts
+    // The read returns 1 after the write of 2 was acknowledged. Only real-time order is violated.
     let stale = "i0 wx=1 o0 wx=1 i1 wx=2 o1 wx=2 i2 rx= o2 rx=1";
     assert_eq!(verdict_name(stale, Model::Serializable), "valid");
     assert_eq!(verdict_name(stale, Model::StrongSessionSerializable), "valid");

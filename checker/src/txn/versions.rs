@@ -1,4 +1,4 @@
-//! The order of the versions of each register, as far as it can be inferred.
+//! Infers as much as possible of each register's version order.
 
 use std::collections::BTreeMap;
 
@@ -10,16 +10,16 @@ use super::model::Anomaly;
 use super::register::Assumptions;
 use crate::Value;
 
-/// What a transaction's outside sees of its work on one key.
+/// A transaction's externally visible read and write of one key.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct ExternalAccess<'h> {
-    /// What it read before it wrote.
+    /// The first value that the transaction read, if it read the key before writing it.
     pub(crate) read: Option<&'h Value>,
-    /// What it wrote last.
+    /// The last value that the transaction wrote.
     pub(crate) written: Option<&'h Value>,
 }
 
-/// What a transaction's outside sees of its work, by key.
+/// Returns a transaction's externally visible reads and writes, by key.
 pub(crate) fn external_accesses<'h>(mops: &[Mop<'h>]) -> BTreeMap<u32, ExternalAccess<'h>> {
     let mut keys: BTreeMap<u32, ExternalAccess> = BTreeMap::new();
     for mop in mops {
@@ -35,17 +35,17 @@ pub(crate) fn external_accesses<'h>(mops: &[Mop<'h>]) -> BTreeMap<u32, ExternalA
 
 type VersionPair = (u32, u32);
 
-/// The versions of all keys and which follow which.
+/// The versions of all keys, and the inferred order between them.
 pub(crate) struct Versions<'h> {
-    /// Key and value of each version, sorted.
+    /// The key and value of each version, sorted.
     pub(crate) all: Vec<(u32, &'h Value)>,
-    /// Pairs of an earlier and a later version, sorted.
+    /// The `(earlier, later)` pairs of version numbers, sorted.
     pub(crate) order_edges: Vec<VersionPair>,
 }
 
 impl<'h> Versions<'h> {
-    /// Infers the order from each source in turn; a source that makes a cycle is reported and left out.
-    /// `initial_values` is what keys held before the history, where that is known and something.
+    /// Infers the version order by applying each assumption in turn. If an assumption creates a cycle, the cycle is
+    /// reported and the assumption is skipped. `initial_values` contains the known non-nil initial values.
     pub(crate) fn infer(
         txns: &Txns<'h>,
         assumptions: Assumptions,
@@ -77,13 +77,17 @@ impl<'h> Versions<'h> {
         versions
     }
 
-    /// The number of a version that some transaction which may have happened read or wrote.
+    /// Returns the number of a version.
+    ///
+    /// # Panics
+    ///
+    /// Panics unless the version is nil or a transaction that did not abort read or wrote it.
     pub(crate) fn version_id(&self, key: u32, value: &Value) -> u32 {
         let index = self.all.binary_search(&(key, value)).expect("every version was collected");
         u32::try_from(index).expect("versions are counted in 32 bits")
     }
 
-    /// Whether `after` was inferred to come after `before`, in one step.
+    /// Returns whether there is a direct inferred edge from version `before` to version `after`.
     pub(crate) fn follows(&self, before: u32, after: u32) -> bool {
         self.order_edges.binary_search(&(before, after)).is_ok()
     }
@@ -118,7 +122,7 @@ impl<'h> Versions<'h> {
         pairs
     }
 
-    /// The first and the last version of each key that each transaction surely touched.
+    /// Returns, for each key, the first and last version that each transaction is known to have accessed.
     fn accesses_by_key(&self, txns: &Txns<'h>) -> BTreeMap<u32, Vec<(u32, VersionPair)>> {
         let mut keys: BTreeMap<u32, Vec<(u32, VersionPair)>> = BTreeMap::new();
         for (txn, _) in txns.outcomes().filter(|(_, outcome)| *outcome != TxnOutcome::Aborted) {
@@ -148,7 +152,8 @@ impl<'h> Versions<'h> {
         pairs
     }
 
-    /// A sweep over real time for each key; the frontier holds what was answered last, so that pairs stay few.
+    /// Infers version edges by sweeping over each key's events in real-time order. The frontier holds only the most
+    /// recently completed transactions, which keeps the number of edges small.
     fn real_time_edges(&self, txns: &Txns<'h>) -> Vec<VersionPair> {
         let mut pairs = Vec::new();
         for accesses in self.accesses_by_key(txns).values() {

@@ -1,4 +1,4 @@
-//! Files of other tools, by name: read, or refused with what they are.
+//! Tests that files from other tools are either imported, or rejected with a message that names their format.
 
 use super::check;
 

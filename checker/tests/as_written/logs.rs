@@ -1,8 +1,9 @@
-//! Logs, exports of databases and tables out of terminals and issues.
+//! Tests importing logs, database exports, and tables copied from terminals and issues.
 
 use super::check;
 
-/// Asserts that a file is a register's where `SEEN` is 1, and stale where it is `null_literal`.
+/// Asserts that `text` is a valid register history when `SEEN` is replaced by 1, and has a stale read when it is
+/// replaced by `null_literal`.
 fn check_register(text: &str, null_literal: &str) {
     check("register", &text.replace("SEEN", "1"), "valid", "");
     check("register", &text.replace("SEEN", null_literal), "invalid: stale-read", "");

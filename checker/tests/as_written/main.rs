@@ -1,5 +1,5 @@
-//! Histories as Jepsen, Maelstrom, spreadsheets and scripts write them: each is judged as it is meant, or refused with the
-//! reason, and never read as something else.
+//! Tests importing histories as Jepsen, Maelstrom, spreadsheets and scripts write them. Each history must be
+//! interpreted as intended or rejected with a reason. It must never be silently misread.
 
 mod formats;
 mod logs;
@@ -15,7 +15,8 @@ use netsplit_checker::judge::{judge, needs_pairs, remarks};
 use netsplit_checker::models::Options;
 use netsplit_checker::{Verdict, lint};
 
-/// What `netsplit check` would say of `bytes`, and then every remark: `valid`, `invalid: stale-read`, `refused: line 2: …`.
+/// Returns the result that `netsplit check` would report for `bytes`, followed by all warnings. Examples are `valid`,
+/// `invalid: stale-read` and `refused: line 2: …`.
 fn check_output(model: &str, init: Option<&str>, bytes: &[u8]) -> String {
     let imported: Imported = match netsplit_checker::formats::read(bytes, None) {
         Ok(imported) => imported,
@@ -39,13 +40,13 @@ fn check_output(model: &str, init: Option<&str>, bytes: &[u8]) -> String {
     std::iter::once(verdict).chain(remarks).collect::<Vec<_>>().join("; ")
 }
 
-/// Asserts how what is [`check_output`] begins, and a word that is in the rest.
+/// Asserts that the output of [`check_output`] starts with `expected_prefix` and contains `expected_substring`.
 fn check(model: &str, text: &str, expected_prefix: &str, expected_substring: &str) {
     let output = check_output(model, None, text.as_bytes());
     assert!(output.starts_with(expected_prefix) && output.contains(expected_substring), "{model}: {output}\n{text}");
 }
 
-/// Jepsen's maps of events written `process type f value`, one after another.
+/// Converts semicolon-separated events of the form `process type f value` to Jepsen's EDN maps.
 fn edn(events: &str) -> String {
     let event = |event: &str| {
         let mut fields = event.trim().splitn(4, ' ');

@@ -1,8 +1,9 @@
-//! The order of events: the file's, or that of the times where logs were joined.
+//! Tests how imported events are ordered: by their position in the file, or by timestamp if several logs were
+//! concatenated.
 
 use super::{check, check_output};
 
-/// Objects of events written `time process type f value`.
+/// Converts semicolon-separated events of the form `time process type f value` to JSON lines.
 fn timestamped_jsonl(events: &str) -> String {
     let event = |event: &str| {
         let fields: Vec<&str> = event.trim().split(' ').collect();
@@ -23,7 +24,7 @@ fn sorts_concatenated_logs_by_time() {
         "valid",
         "sorted the lines by `time`",
     );
-    // each client did one thing, at the same time
+    // Each client performs one operation, and the two overlap.
     let overlapping = "0 0 invoke write 1;9 0 ok write 1;1 1 invoke read null;2 1 ok read null";
     check("register", &timestamped_jsonl(overlapping), "valid", "sorted the lines by `time`");
 }
@@ -43,7 +44,7 @@ fn rejects_an_ambiguous_order_and_reports_the_line() {
     let coarse_timestamps = "1 0 invoke write 1;1 0 ok write 1;1 0 invoke write 2;1 0 ok write 2;3 0 invoke read null;3 0 ok read 2;\
                   1 1 invoke read null;1 1 ok read 1;1 1 invoke read null;1 1 ok read 1";
     check("register", &timestamped_jsonl(coarse_timestamps), "refused: line 7", "equal");
-    // a collector writes what clients tell it, whose clocks differ
+    // A collector logs events from clients whose clocks are skewed.
     let skewed =
         "1 0 invoke write 1;2 0 ok write 1;0 1 invoke read null;1 1 ok read 1;3 0 invoke write 2;4 0 ok write 2";
     check("register", &timestamped_jsonl(skewed), "refused: line 4", "remove `time`");

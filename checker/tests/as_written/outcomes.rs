@@ -1,8 +1,10 @@
-//! How operations ended, as the columns and fields of others say it, and what is left out of them.
+//! Tests how operation outcomes are read from the columns and fields of other tools, and how ignored fields are
+//! reported.
 
 use super::{check, check_output, edn};
 
-/// A write of 1, one of 2 that ended as `outcomes` says, and a read of `read_result`.
+/// Builds a table with a write of 1, a write of 2, and a read that returns `read_result`. `outcomes` gives the value of
+/// `column` for each of the three rows.
 fn table(column: &str, outcomes: [&str; 3], read_result: &str) -> String {
     let [first, second, third] = outcomes;
     format!(
@@ -65,7 +67,7 @@ fn a_status_column_is_not_mistaken_for_the_value() {
     check("register", &requests("1,200"), "invalid: stale-read", "");
     check("register", &requests("7,404"), "invalid: stale-read", "");
     check("register", &requests(",200"), "refused: line 4", "the values that were read are missing");
-    // where writes are answered with nothing, a number is what was read
+    // If writes have an empty result, a number in that column is the value that was read.
     let values = "start,end,op,value,result\n1,2,write,200,\n3,4,read,,200\n";
     check("register", values, "valid", "");
     check("register", &values.replace("read,,200", "read,,201"), "invalid", "");

@@ -1,4 +1,4 @@
-//! Answers: about what was asked, in whatever spelling.
+//! Tests that responses must match their requests, and that different representations of a response are accepted.
 
 use super::{check, check_output, edn};
 

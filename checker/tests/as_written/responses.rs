@@ -1,4 +1,4 @@
-//! Responses to writes and deletes in imported histories: errors, versions and the results of deletes.
+//! Tests how imported histories interpret responses to writes and deletes: errors, versions and delete results.
 
 use super::{check, edn};
 
@@ -40,7 +40,7 @@ fn the_recorded_result_of_a_delete_is_checked() {
     // A store that reports absent keys acknowledges only the deletion of existing keys.
     check("register", &table(&["put,a,", "delete,,DELETED", "delete,,NOT_FOUND"]), "valid", "");
     check("register", &table(&["delete,,NOT_FOUND", "delete,,DELETED"]), "invalid", "");
-    // A result that writes return too says nothing about the key.
+    // A result that writes also return does not indicate whether the key existed.
     for result in ["true", "0"] {
         let [put, delete] = ["put,a", "delete,"].map(|operation| format!("{operation},{result}"));
         check("register", &table(&[&put, &delete, &delete, "get,,"]), "valid", "");
@@ -96,7 +96,7 @@ fn responses_may_carry_a_version() {
         ("[VALUE N]", "[VALUE N]"),
         ("[N VALUE]", "[N VALUE]"),
     ] {
-        // The first value equals its version, so only the second write shows which is which.
+        // The first value equals its version, so only the second write reveals which element is the value.
         let fill_template =
             |template: &str, (value, version): (&str, &str)| template.replace("VALUE", value).replace('N', version);
         let (old, new) = (("1", "1"), ("7", "2"));

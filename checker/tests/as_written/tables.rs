@@ -1,8 +1,8 @@
-//! Tables of spreadsheets and scripts, JSON in any shape, and Jepsen's logs of every age.
+//! Tests importing tables from spreadsheets and scripts, various JSON layouts, and logs from all versions of Jepsen.
 
 use super::{check, check_output};
 
-/// Two writes and a read of the first: stale.
+/// A history with two writes, followed by a stale read of the first value.
 const STALE_READ_CSV: &str = "index,time,process,node,type,f,key,value,error
 0,9000000,0,n4,invoke,write,\"\"\"k0\"\"\",1,
 1,10000000,0,n4,ok,write,\"\"\"k0\"\"\",1,
@@ -96,7 +96,7 @@ fn imports_one_row_per_operation() {
     check("register", &lines("2"), "valid", "");
     check("register", &lines("1"), "invalid: stale-read", "");
     check("register", "start,end,f,value\n0.001,0.002,write,1\n0.003,0.004,read,1\n", "valid", "");
-    // they overlap, so either order is fine; and a write without an end may have happened
+    // Overlapping operations may take effect in either order, and a write without an end time may have taken effect.
     check("register", "start,end,f,value\n0.001,0.009,write,1\n0.002,0.003,read,\n", "valid", "");
     check("register", "start,end,f,value\n0.001,,write,1\n0.002,0.003,read,1\n0.004,0.005,read,1\n", "valid", "");
     check("register", "start,end,f,value,result\n1,2,write,1,fail\n3,4,read,1,ok\n", "invalid", "");

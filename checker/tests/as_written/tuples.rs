@@ -1,4 +1,4 @@
-//! Tuples `[key value]` and clients with names.
+//! Tests importing `[key value]` tuples and named clients, and inferring the model from a history.
 
 use super::{check, edn};
 
@@ -21,7 +21,7 @@ fn splits_tuples_if_reads_are_invoked_with_a_key_and_nil() {
         "valid",
         "",
     );
-    // pairs as values of one register: reads are asked with nothing
+    // Reads invoked with plain nil mean that the pairs are values of a single register.
     let pairs = edn(
         "0 invoke write [0 3];0 ok write [0 3];0 invoke write [1 5];0 ok write [1 5];1 invoke read nil;1 ok read [0 3]",
     );

@@ -1,5 +1,5 @@
-//! No bytes make a reader panic, hang or exhaust memory, and no history a checker: a short fuzz, the same on every run.
-//! `checker/fuzz` goes on from here.
+//! A short, deterministic fuzz test. No input may make a parser panic, hang or exhaust memory, and the same applies to
+//! histories and checkers. `checker/fuzz` fuzzes more extensively.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use netsplit_checker::formats::{self, DecompressionLimits, Format, Limits};
 use netsplit_checker::models::Options;
 use netsplit_checker::{Actor, Event, History, Kind, Value, judge, linearizable, lint};
 
-/// One small file a format, with a little of everything that its reader knows.
+/// One small sample file per format, which exercises most of that parser's features.
 const SEED_FILES: [(Format, &str); 8] = [
     (
         Format::Jsonl,
@@ -45,7 +45,7 @@ const SEED_FILES: [(Format, &str); 8] = [
     (Format::AwditTest, "w 0 1\n-----\nr 0 1\n=====\nr 0 99999999999999999999\n"),
 ];
 
-/// Pieces that parsers stumble over.
+/// Byte sequences that are likely to trip up a parser.
 const TRICKY_FRAGMENTS: [&[u8]; 24] = [
     b"\"",
     b"\\",
@@ -73,7 +73,7 @@ const TRICKY_FRAGMENTS: [&[u8]; 24] = [
     b";",
 ];
 
-/// Numbers from a fixed start (`SplitMix64`, Steele et al. 2014).
+/// A deterministic random number generator (`SplitMix64`, Steele et al. 2014).
 struct Rng(u64);
 
 impl Rng {
@@ -100,7 +100,8 @@ impl Rng {
     }
 }
 
-/// Reads `bytes` as `format`; what is read can be written and is then the same.
+/// Parses `bytes` as `format`, and returns whether parsing succeeded. Asserts that a parsed history survives a write
+/// and read round trip.
 fn parse_and_round_trip(bytes: &[u8], format: Option<Format>) -> bool {
     let limits = Limits { record_bytes: 1 << 16, depth: 64, memory_bytes: 1 << 20 };
     if let Some(fast_result) = formats::read_plain(bytes, format, limits, DecompressionLimits::default()) {
@@ -140,7 +141,7 @@ fn mutated_files_are_parsed_or_rejected() {
             parsed_count += u32::from(parse_and_round_trip(&bytes, Some(format)));
             parse_and_round_trip(&bytes, None);
         }
-        // all refused would test nothing but the first line of each reader
+        // If every file were rejected, the test would cover only the start of each parser.
         assert!((20..2000).contains(&parsed_count), "{format}: {parsed_count} of 2000 were read");
     }
 }
@@ -163,12 +164,12 @@ fn an_empty_file_is_an_empty_history_only_with_an_explicit_format() {
     assert_eq!(formats::read(&b""[..], None).unwrap_err().line, 1);
     for format in Format::ALL {
         let imported = formats::read(&b""[..], Some(format));
-        // a table has a header
+        // A CSV file must have a header.
         assert_eq!(imported.is_err(), format == Format::Csv, "{format}");
     }
 }
 
-/// The names of all operations that some checker knows, and of one that none does.
+/// The operation names that the checkers recognize, plus one unknown name.
 const OPERATIONS: [&str; 31] = [
     "read",
     "write",
@@ -204,7 +205,7 @@ const OPERATIONS: [&str; 31] = [
 ];
 
 impl Rng {
-    /// A value that some model may expect, or none does.
+    /// Generates a random value, which may or may not be meaningful to a model.
     fn value(&mut self, depth: usize) -> Value {
         let extremes = [i64::MIN, -1, 0, 1, 2, i64::MAX];
         match self.below(if depth == 0 { 6 } else { 10 }) {
@@ -227,7 +228,7 @@ impl Rng {
         }
     }
 
-    /// Events of few processes, which mostly pair.
+    /// Generates a history on three processes in which most invocations and completions pair up.
     fn history(&mut self) -> History {
         let operation_names: Vec<&str> =
             (0..=self.below(3)).map(|_| OPERATIONS[self.below(OPERATIONS.len())]).collect();
@@ -275,6 +276,6 @@ fn checkers_are_deterministic_and_never_panic_on_random_histories() {
             invalid += u32::from(result.verdict.is_invalid());
         }
     }
-    // all refused would test nothing but the decoding
+    // If every history were rejected, the test would cover only decoding.
     assert!(valid > 200 && invalid > 200, "{valid} valid, {invalid} invalid");
 }

@@ -1,5 +1,5 @@
-//! The short way of plain histories against the long way of all: the same events and the same verdicts, and no history that
-//! the long way refuses or has to remark on.
+//! Compares the fast path for simple ("plain") histories with the general path. Both must produce the same events and
+//! verdicts. The fast path must not accept a history that the general path rejects or warns about.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use netsplit_checker::formats::{self, DecompressionLimits, Format, Limits};
 use netsplit_checker::judge::{self, compact};
 use netsplit_checker::models::Options;
 
-/// Numbers from a fixed start (`SplitMix64`, Steele et al. 2014).
+/// A deterministic random number generator (`SplitMix64`, Steele et al. 2014).
 struct Rng(u64);
 
 impl Rng {
@@ -24,13 +24,13 @@ impl Rng {
         choices[self.below(choices.len())]
     }
 
-    /// True once in so many times.
+    /// Returns `true` with probability `1 / times`.
     fn one_in(&mut self, denominator: usize) -> bool {
         self.below(denominator) == 0
     }
 }
 
-/// The forms in which plain histories are written.
+/// Formats the parts of a plain history in one file format.
 #[derive(Clone, Copy, Debug)]
 struct Syntax(Format);
 
@@ -47,7 +47,8 @@ impl Syntax {
         format!("[{}]", items.join(if self.0 == Format::Edn { " " } else { "," }))
     }
 
-    /// The fields of an event, with one more or one less now and then.
+    /// Formats an event. One time in `corrupt_one_in`, a field is dropped, and one time in `corrupt_one_in`, a field is
+    /// added.
     fn line(self, rng: &mut Rng, corrupt_one_in: usize, fields: &[(&str, String)]) -> String {
         let colon = if self.0 == Format::Edn { " " } else { ":" };
         let mut entries: Vec<String> =
@@ -62,7 +63,7 @@ impl Syntax {
     }
 }
 
-/// What is done to an object and how it may be answered.
+/// Generates a value for a request or response. One value in `corrupt_one_in` has an unusual form.
 fn random_value(rng: &mut Rng, syntax: Syntax, corrupt_one_in: usize) -> String {
     if rng.one_in(corrupt_one_in) {
         let unusual_values = [
@@ -87,7 +88,7 @@ fn random_value(rng: &mut Rng, syntax: Syntax, corrupt_one_in: usize) -> String 
     }
 }
 
-/// Lines of a few clients, of which one event in `corrupt_one_in` is not as it should be.
+/// Generates a history of three clients. About one event in `corrupt_one_in` is irregular.
 fn random_history(rng: &mut Rng, syntax: Syntax, corrupt_one_in: usize) -> String {
     let is_set_workload = rng.one_in(2);
     let mut in_flight: [Option<(&str, String, String)>; 3] = [None, None, None];
@@ -175,21 +176,21 @@ fn fast_path_matches_general_path_on_event_histories() {
             invalid += u32::from(fast_result.verdict.is_invalid());
         }
     }
-    // all of them strange would test nothing
+    // The test would be vacuous if every history were irregular.
     assert!(
         accepted > 1500 && checked > 2000 && invalid > 400,
         "{accepted} accepted by the fast reader, {checked} checked, {invalid} invalid"
     );
 }
 
-/// A table of whole operations, of which some end or begin at one time, and one cell in `corrupt_one_in` is not as it
-/// should be.
+/// Generates a table with one row per operation, in which some timestamps coincide. About one cell in `corrupt_one_in`
+/// is irregular.
 fn random_table(rng: &mut Rng, corrupt_one_in: usize) -> String {
     let with_clients = rng.one_in(2);
     let start = rng.choose(&["0", "1700000000000", "1700000000000000000", "5"]).parse::<u64>().expect("a number");
     let mut rows =
         vec![if with_clients { "start,end,client,op,key,value" } else { "Start,end,f,key,value" }.to_owned()];
-    // a number and a word, which may mean something else
+    // One key is numeric, and the other has a prefix that could be misread as something else.
     let key_prefixes = ["", rng.choose(&["k", "e", "a/b-"])];
     let (mut busy_until, mut current_values, mut now) = ([start; 3], [0; 2], start);
     for _ in 0..rng.below(12) {
@@ -240,7 +241,7 @@ fn fast_path_matches_general_path_on_tables() {
         accepted += 1;
         let fast_result = compact::judge("register", None, &fast_parsed, Options::default());
         if fast_result.is_some_and(|fast_result| !fast_result.verdict.is_invalid()) {
-            // only clocks that differ are remarked on, and these contradict every register
+            // The only possible warning is about clock skew, and it appears only if the register history is invalid.
             assert!(imported.warnings.is_empty(), "seed {seed}: {:?}\n{text}", imported.warnings);
             valid += 1;
         }
@@ -248,7 +249,8 @@ fn fast_path_matches_general_path_on_tables() {
     assert!(accepted > 2000 && valid > 500, "{accepted} accepted by the fast reader, {valid} valid");
 }
 
-/// Transactions on four lists, of which some read what was there before, or their own appends too early or not at all.
+/// Generates transactions on four lists. Some reads are stale, see a future append, or miss their own transaction's
+/// append.
 fn random_append_history(rng: &mut Rng, corrupt_one_in: usize) -> String {
     let mut lists: [Vec<usize>; 4] = Default::default();
     let (mut in_flight, mut lines, mut last_element) = ([const { None::<(String, String)> }; 3], Vec::new(), 0);
@@ -309,7 +311,7 @@ fn fast_path_never_accepts_a_non_serializable_history() {
         } else {
             invalid += u32::from(full_result.verdict.is_invalid());
         }
-        // what contradicts itself is found again in what touches the same lists
+        // Checking only the transactions on the suspect lists must find the same violations.
         let Some(lists) = lists.filter(|lists| !lists.is_empty()) else { continue };
         let subhistory = formats::read_plain_appends_to(
             &lists,

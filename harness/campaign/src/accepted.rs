@@ -1,11 +1,12 @@
-//! Findings that a project knows and has accepted for a while: they are reported, and don't fail a campaign.
+//! Known issues: findings that a project has accepted until a given date. They are reported, but do not fail a
+//! campaign.
 //!
 //! ```toml
 //! [[finding]]
-//! signature = "store/linearizable/stale-read"     # as a campaign's summary names it
-//! under = ["partition"]                            # only where it needs some of these faults; under any, if left out
-//! operations = ["read"]                            # only while no other operation is wrong; whatever is, if left out
-//! reason = "reads skip the quorum, to be mended with the new client"
+//! signature = "store/linearizable/stale-read"  # as shown in the campaign summary
+//! under = ["partition"]                        # only if it needs some of these faults (default: any)
+//! operations = ["read"]                        # only if no other operation is affected (default: any)
+//! reason = "reads skip the quorum, to be fixed in the new client"
 //! until = 2027-03-01
 //! ```
 
@@ -23,52 +24,54 @@ use crate::date;
 use crate::unknown::{line_of_string, resolve_fault_alias, unknown_name_message};
 use crate::untrusted;
 
-/// The file that is read where none is named, if it is there.
+/// The default known-issues file, which is read if it exists.
 pub const DEFAULT_FILE: &str = "netsplit-accepted.toml";
 
-/// The largest file that is read, in bytes: some thousand findings.
+/// The maximum size of the file, which is enough for a few thousand entries.
 const MAX_FILE_BYTES: u64 = 1 << 20;
 
-/// A finding that is accepted.
+/// An entry in the known-issues file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KnownIssue {
-    /// System, checker and anomaly: `store/linearizable/stale-read`.
+    /// The system, checker and anomaly, such as `store/linearizable/stale-read`.
     pub signature: String,
-    /// The families of faults of which it needs some; any, if left out. What needs no fault is worse, and another finding.
+    /// The fault families that the entry covers, or `None` for any faults. A finding matches if it needs a non-empty
+    /// subset of these families. A finding that needs no fault is more severe, and does not match a non-empty set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub under: Option<BTreeSet<String>>,
-    /// What the operations ask that can't be explained; anything, if left out. Who accepts stale reads has not accepted lost updates.
+    /// The operations that are allowed to have anomalies, or `None` for any operation. For example, accepting stale
+    /// reads does not accept lost updates.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub operations: Option<BTreeSet<String>>,
-    /// Why it is accepted.
+    /// The reason that the issue is accepted.
     pub reason: String,
-    /// The last day on which it is, as `2027-03-01`.
+    /// The last day on which the issue is accepted, such as `2027-03-01`.
     #[serde(deserialize_with = "date::deserialize")]
     pub until: String,
 }
 
-/// What became of an accepted finding.
+/// The status of a known issue in a campaign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum KnownIssueState {
-    /// It was seen, and fails nothing.
+    /// The issue occurred, and does not fail the campaign.
     Known,
-    /// It was seen, and is accepted no more.
+    /// The issue occurred after its expiration date.
     Expired,
-    /// It was not seen.
+    /// The issue did not occur.
     Gone,
 }
 
-/// An accepted finding, and what became of it.
+/// A known issue and its status in a campaign.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KnownIssueReport {
-    /// What the file says.
+    /// The entry from the known-issues file.
     #[serde(flatten)]
     pub accepted: KnownIssue,
-    /// What the campaign says.
+    /// The status of the issue in this campaign.
     pub state: KnownIssueState,
-    /// In how many runs it was seen.
+    /// The number of runs in which the issue occurred.
     pub runs: u64,
 }
 
@@ -79,7 +82,7 @@ struct KnownIssuesFile {
     finding: Vec<KnownIssue>,
 }
 
-/// The findings that the file at `path` accepts.
+/// Reads the known issues from the file at `path`.
 pub fn read(path: &Path) -> Result<Vec<KnownIssue>, CampaignError> {
     let file_error = |error: &dyn std::fmt::Display| CampaignError::Unusable(format!("{}: {error}", path.display()));
     let text = untrusted::read_text(path, MAX_FILE_BYTES).map_err(|error| file_error(&error))?;
@@ -103,7 +106,7 @@ fn parse(text: &str) -> Result<Vec<KnownIssue>, String> {
 }
 
 impl KnownIssue {
-    /// Whether it is this finding.
+    /// Returns `true` if this entry covers the finding.
     pub fn matches(&self, finding: &Finding) -> bool {
         let covers_families = |under: &BTreeSet<String>| {
             finding.families.is_subset(under) && (under.is_empty() || !finding.families.is_empty())
@@ -114,7 +117,8 @@ impl KnownIssue {
             && self.unaccepted_operations(finding).next().is_none()
     }
 
-    /// What is wrong in a finding beside the operations that are accepted, and where it was first.
+    /// Returns the finding's anomalous operations that this entry does not accept, each with the first run in which it
+    /// occurred.
     pub fn unaccepted_operations<'a>(
         &'a self,
         finding: &'a Finding,
@@ -125,7 +129,7 @@ impl KnownIssue {
         finding.shown_by.iter().filter(move |(operation, _)| is_unaccepted(operation))
     }
 
-    /// What became of it among these findings, on a day.
+    /// Returns the status of this entry for the given findings and date.
     pub fn evaluate(&self, findings: &[Finding], today: &str) -> KnownIssueReport {
         let matching_findings = findings.iter().filter(|finding| self.matches(finding));
         let runs = matching_findings.clone().map(|finding| finding.runs).sum();
@@ -139,7 +143,7 @@ impl KnownIssue {
 }
 
 impl KnownIssueReport {
-    /// `store/linearizable/stale-read, accepted until 2027-03-01 (reason)`
+    /// Formats the entry, such as `store/linearizable/stale-read, accepted until 2027-03-01 (reason)`.
     pub fn describe(&self) -> String {
         let KnownIssue { signature, until, reason, .. } = &self.accepted;
         let status = if self.state == KnownIssueState::Expired { "was accepted" } else { "accepted" };

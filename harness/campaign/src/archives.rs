@@ -1,6 +1,6 @@
-//! The campaigns that were in a folder before the present one: nothing that was found is removed unless somebody removes it.
+//! Archives the earlier campaigns in an output directory, so that netsplit never deletes their findings.
 //!
-//! `FOLDER/earlier/0007-2026-12-23` is the seventh that was there, which ended on that day.
+//! For example, `DIR/earlier/0007-2026-12-23` holds the seventh campaign, which ended on that date.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -10,12 +10,13 @@ use std::time::SystemTime;
 use super::CampaignError;
 use super::folder::{OTHER_ENTRIES, RESULTS_FILE, SPEC_FILE};
 
-/// Where they are.
+/// The subdirectory that contains the archived campaigns.
 const ARCHIVE_DIR: &str = "earlier";
 
-/// Moves what a campaign left in `dir` to its own place below it; where there is none, nothing. It goes on with a move
-/// that a
-/// `kill` has cut short, since [`SPEC_FILE`] is moved last.
+/// Moves the campaign in `dir`, if there is one, into the archive.
+///
+/// If the process was killed during an earlier move, this completes that move. [`SPEC_FILE`] is moved last, so that an
+/// incomplete move can be detected.
 pub(super) fn archive(dir: &Path) -> Result<(), CampaignError> {
     if !dir.join(SPEC_FILE).exists() {
         return Ok(());
@@ -38,12 +39,12 @@ fn rename_if_exists(from: &Path, to: &Path) -> io::Result<()> {
     }
 }
 
-/// The place of the last one, if not all of it is there yet.
+/// Returns the newest archive directory if the move into it is incomplete.
 pub(super) fn incomplete_archive(dir: &Path) -> Option<PathBuf> {
     list_archives(dir).pop().map(|(_, last)| last).filter(|last| !last.join(SPEC_FILE).exists())
 }
 
-/// Those that are there whole, the oldest first.
+/// Returns the directories of the completely archived campaigns, oldest first.
 pub(super) fn campaigns(dir: &Path) -> Vec<PathBuf> {
     list_archives(dir)
         .into_iter()
@@ -59,12 +60,12 @@ fn next_archive_dir(dir: &Path) -> PathBuf {
     dir.join(ARCHIVE_DIR).join(format!("{number:04}-{day}"))
 }
 
-/// `2026-12-23`
+/// Formats the UTC date of `time`, such as `2026-12-23`.
 fn format_date(time: SystemTime) -> String {
     humantime::format_rfc3339(time).to_string().chars().take_while(|c| *c != 'T').collect()
 }
 
-/// What has the name of one, by its number.
+/// Returns all numbered archive directories, sorted by number.
 fn list_archives(dir: &Path) -> Vec<(u64, PathBuf)> {
     let entries = fs::read_dir(dir.join(ARCHIVE_DIR)).into_iter().flatten().flatten();
     let numbered_dirs = entries.filter_map(|entry| {

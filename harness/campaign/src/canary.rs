@@ -1,8 +1,8 @@
-//! The canary: a bug that is known to show in about one run of a hundred, looked for in every campaign.
+//! The canary: a self-check in which every campaign searches for a deliberate bug that appears in about 1% of runs.
 //!
-//! That nothing was found means something only if what is there is found. A canary that shows less often than it must says
-//! that detection has gone blind, in the nemesis, the client, the history or the checker, and one that shows more often says
-//! that a run is not what it was. Its seeds are the campaign's own, so that every night looks at others.
+//! A campaign without findings is meaningful only if netsplit can detect bugs. If the canary appears too rarely,
+//! detection is broken in the nemesis, the client, the history or the checker. If it appears too often, the behavior of
+//! runs has changed. The canary uses the campaign's own seeds, so each nightly campaign tests different runs.
 
 use super::spec::{Cell, RunParams, RunSize};
 #[doc(hidden)]
@@ -11,20 +11,21 @@ use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::statistics::binomial_interval;
 
-/// The anomalies by which it shows.
+/// The anomalies that indicate the canary bug.
 const ANOMALIES: [&str; 2] = ["above-upper-bound", "inexact-final-read"];
 
-/// In how many of its runs it shows: 300 of the seeds 0..30000.
+/// The fraction of runs in which the canary bug appears, measured as 300 of the seeds 0..30000.
 pub const EXPECTED_RATE: f64 = 0.0100;
 
-/// How often a right canary is allowed to be called wrong: once in ten thousand campaigns.
+/// The acceptable probability that the self-check fails by chance: one campaign in ten thousand.
 const FALSE_POSITIVE_RATE: f64 = 1e-4;
 
-/// How often it is run, unless somebody says otherwise: the fewest, in round numbers, of which none at all is outside the interval.
+/// The default number of canary runs. It is the smallest round number for which zero detections falls outside the
+/// expected interval.
 pub const DEFAULT_RUNS: u64 = 1000;
 
-/// The canary's run of this seed: a node that sends again what may have been executed, so that a redirect counts twice if
-/// the node stood still at the wrong instant.
+/// Returns the parameters of the canary run for `seed`. The node resends requests that may already have executed, so a
+/// redirect is counted twice if the node pauses at the wrong moment.
 pub fn run_params(seed: u64) -> RunParams {
     let cell = Cell { system: "redis-resend".into(), workload: "counter".into(), nemesis: "pause".into() };
     RunParams {
@@ -35,44 +36,44 @@ pub fn run_params(seed: u64) -> RunParams {
     }
 }
 
-/// The same, ready to be run: it is netsplit's own, whatever systems a user has.
+/// Returns the canary's test case for `seed`. It always uses the built-in registry, regardless of the user's systems.
 pub fn case(seed: u64) -> Case {
     run_params(seed).case(&Registry::builtin()).expect("the canary uses built-in names and valid sizes")
 }
 
-/// Whether it shows by this anomaly.
+/// Returns `true` if this anomaly indicates the canary bug.
 pub fn is_canary_anomaly(anomaly: &str) -> bool {
     ANOMALIES.contains(&anomaly)
 }
 
-/// The fewest and the most of so many runs in which it may show.
+/// Returns the minimum and maximum number of detections that are expected in `runs` runs.
 pub fn expected_range(runs: u64) -> (u64, u64) {
     binomial_interval(runs, EXPECTED_RATE, FALSE_POSITIVE_RATE)
 }
 
-/// How the canary fared.
+/// The result of the canary self-check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Canary {
-    /// How many runs of it there were.
+    /// The number of canary runs.
     pub runs: u64,
-    /// In how many it showed.
+    /// The number of runs in which the bug was detected.
     pub shown: u64,
 }
 
 impl Canary {
-    /// Whether it showed as often as it must.
+    /// Returns `true` if the number of detections is within the expected range.
     pub fn passed(self) -> bool {
         let (min, max) = expected_range(self.runs);
         (min..=max).contains(&self.shown)
     }
 
-    /// Whether there were enough runs that a blind harness would be noticed.
+    /// Returns `true` if there were enough runs that zero detections would fail the self-check.
     pub fn has_enough_runs(self) -> bool {
         expected_range(self.runs).0 > 0
     }
 }
 
-/// `netsplit detected its own deliberate bug in 9 of 1000 runs (expected 1 to 24)`
+/// Formats the result, such as `netsplit detected its own deliberate bug in 9 of 1000 runs (expected 1 to 24)`.
 impl std::fmt::Display for Canary {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let (min, max) = expected_range(self.runs);

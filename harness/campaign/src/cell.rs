@@ -1,4 +1,5 @@
-//! What a sweep runs: cells, each of a system, a workload and a nemesis, with the same seeds for all of them.
+//! The units of work in a sweep. A cell combines a system, a workload and a nemesis, and every cell runs with the same
+//! seeds.
 
 use std::fmt;
 use std::time::Duration;
@@ -16,47 +17,47 @@ use crate::plan::{BadConfig, Config, LinkLatency};
 use crate::registry::Registry;
 use crate::rerun_command::Launcher;
 
-/// A system, a workload and a nemesis: what is run for every seed.
+/// A combination of a system, a workload and a nemesis, which is run once per seed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Cell {
-    /// The system.
+    /// The name of the system.
     pub system: String,
-    /// What its clients do.
+    /// The name of the workload.
     pub workload: String,
-    /// Where the faults come from: names joined by commas.
+    /// The comma-separated names of the nemeses that inject faults.
     pub nemesis: String,
 }
 
 impl Cell {
-    /// The cell of these names.
+    /// Creates a cell from the names of its parts.
     pub fn new(system: &str, workload: &str, nemesis: &str) -> Cell {
         Cell { system: system.into(), workload: workload.into(), nemesis: nemesis.into() }
     }
 }
 
-/// `raft/register/swarm`
+/// Formats the cell as, for example, `raft/register/swarm`.
 impl fmt::Display for Cell {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/{}/{}", self.system, self.workload, self.nemesis)
     }
 }
 
-/// How large every run is.
+/// The size and load of each run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RunSize {
-    /// How many nodes.
+    /// The number of nodes.
     pub nodes: usize,
-    /// How many clients.
+    /// The number of clients.
     pub clients: usize,
-    /// Length of the main phase, in milliseconds of simulated time.
+    /// The length of the main phase, in milliseconds of simulated time.
     pub length_ms: u64,
-    /// Operations per second, of all clients together.
+    /// The total number of operations per second across all clients.
     pub rate: u32,
-    /// Whether a swarm leaves what the system tolerates.
+    /// Whether the `swarm` nemesis also injects faults that the system does not claim to tolerate.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub beyond: bool,
-    /// How long links take.
+    /// The latency of the network links.
     #[serde(default, skip_serializing_if = "LinkLatency::is_default")]
     pub latency: LinkLatency,
 }
@@ -68,7 +69,7 @@ impl Default for RunSize {
 }
 
 impl RunSize {
-    /// That of a usual run, but with a main phase of this length.
+    /// Returns the default size with a main phase of the given length.
     pub fn with_length(length: Duration) -> RunSize {
         let Config { nodes, clients, rate, beyond, latency, .. } = Config::default();
         RunSize {
@@ -82,27 +83,27 @@ impl RunSize {
     }
 }
 
-/// One run: the same arguments give the same plan, everywhere.
+/// The parameters of one run. The same parameters generate the same plan on every machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunParams {
-    /// What is run.
+    /// The system, workload and nemesis.
     pub cell: Cell,
-    /// How large.
+    /// The size and load of the run.
     pub size: RunSize,
-    /// The seed.
+    /// The seed from which the plan is generated.
     pub seed: u64,
-    /// The programs that it runs, if its system is a cluster of them.
+    /// The cluster configuration, if the system consists of real programs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster: Option<ProgramCluster>,
 }
 
 impl RunParams {
-    /// Its case.
+    /// Generates the test case for these parameters.
     pub fn case(&self, registry: &Registry) -> Result<Case, BadConfig> {
         Case::generate(self.seed, &self.config(), &registry.with_optional_cluster(self.cluster.as_ref()))
     }
 
-    /// Runs and judges it.
+    /// Executes the run and checks its history.
     pub fn run(&self, registry: &Registry) -> Result<Trial, SweepError> {
         Ok(Trial::run(self.case(registry)?)?)
     }
@@ -123,12 +124,12 @@ impl RunParams {
         }
     }
 
-    /// The command that makes the same run.
+    /// Returns the command that reproduces this run.
     pub fn command(&self) -> String {
         self.command_for(&self.seed.to_string())
     }
 
-    /// The command that makes the runs of these seeds.
+    /// Returns the command that runs these parameters with the given seed or seed range.
     pub fn command_for(&self, seeds: &str) -> String {
         let RunParams { cell, size, cluster, .. } = self;
         let length = humantime::format_duration(Duration::from_millis(size.length_ms)).to_string().replace(' ', "");

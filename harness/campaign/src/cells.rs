@@ -1,4 +1,5 @@
-//! Which systems, workloads and nemeses a campaign has: all that fit together, within what each system claims.
+//! Selects a campaign's scenarios: every compatible combination of system, workload and nemesis for which the system
+//! claims a guarantee.
 
 use std::collections::BTreeSet;
 
@@ -11,30 +12,31 @@ pub use crate::compat::in_cells::*;
 use crate::plan::default_mix;
 use crate::registry::{Registry, Unknown};
 
-/// What a person chooses; empty is all.
+/// The user's selection of systems, workloads and nemeses. An empty list selects the defaults.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScenarioSelection {
-    /// The systems; if left out all but the weakened ones.
+    /// The systems to test. Defaults to all systems except the buggy variants.
     pub systems: Vec<String>,
-    /// The workloads; if left out all that a system serves.
+    /// The workloads to run. Defaults to all workloads that each system supports.
     pub workloads: Vec<String>,
-    /// The nemeses, each with its names joined by `+` or commas; if left out [`default_mix::campaign_nemeses`].
+    /// The nemeses to use. Each entry is a list of names joined by `+` or commas. Defaults to
+    /// [`default_mix::campaign_nemeses`].
     pub nemeses: Vec<String>,
-    /// Whether cells are kept in which a system claims nothing.
+    /// Whether to include scenarios for which the system claims no guarantee.
     pub beyond: bool,
 }
 
-/// What a choice comes to.
+/// The scenarios that a selection expands to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SelectedScenarios {
-    /// What is run.
+    /// The scenarios to run.
     pub cells: Vec<Cell>,
-    /// What is not, and why.
+    /// A message for each skipped scenario, with the reason.
     pub left_out: Vec<String>,
 }
 
 impl ScenarioSelection {
-    /// All that fit together; an `Err` names what is not registered.
+    /// Expands the selection to all compatible scenarios. Fails if a name is not registered.
     pub fn cells(&self, registry: &Registry) -> Result<SelectedScenarios, Unknown> {
         let systems = look_up_all(&self.systems, |name| registry.system(name))?;
         let workloads = look_up_all(&self.workloads, |name| registry.workload(name))?;
@@ -68,7 +70,7 @@ impl SelectedScenarios {
     fn add(&mut self, system: &System, workload: &Workload, nemesis: &str, should_run: bool) {
         let cell = Cell { system: system.name.into(), workload: workload.name.into(), nemesis: nemesis.into() };
         if should_run {
-            // What is named twice is run once: the same seeds would count twice.
+            // Run a duplicate scenario only once, so that its seeds are not counted twice.
             if !self.cells.contains(&cell) {
                 self.cells.push(cell);
             }
@@ -81,14 +83,14 @@ impl SelectedScenarios {
     }
 }
 
-/// Whether a system claims anything under a nemesis.
+/// Returns `true` if the system claims any guarantee under the nemesis.
 fn has_claim(system: &System, nemesis: &str, registry: &Registry) -> bool {
     let nemeses = registry.nemeses_named(nemesis).unwrap_or_default();
     let families: BTreeSet<&str> = nemeses.into_iter().flat_map(|entry| entry.families.iter().copied()).collect();
     system.claim_under(&families.into_iter().collect::<Vec<_>>()).is_some()
 }
 
-/// Those of these names; `None` if none is named.
+/// Looks up each name. Returns `None` if `names` is empty.
 fn look_up_all<T>(
     names: &[String],
     find: impl Fn(&str) -> Result<&'static T, Unknown>,

@@ -1,32 +1,33 @@
-//! What a budget bounds: all of a campaign. Each part ends early enough that those after it still have some of it.
+//! Divides a campaign's time budget among its phases. Each phase ends early enough to leave time for the later phases.
 
 use std::time::{Duration, Instant};
 
 use super::spec::Spec;
 
-/// After so many hundredths of the budget no more kept capsules are replayed.
+/// The percentage of the budget after which no more regression tests are started.
 const REGRESSIONS_END_PERCENT: u32 = 50;
 
-/// After so many no more runs are begun, if there is something to shrink.
+/// The percentage of the budget after which no more runs are started if there are findings to shrink.
 const RUNS_WITH_FINDINGS_END_PERCENT: u32 = 75;
 
-/// After so many no more runs are begun: the last may still find something.
+/// The percentage of the budget after which no more runs are started. Some time remains because the last runs may still
+/// fail.
 const RUNS_END_PERCENT: u32 = 90;
 
-/// After so many no smaller run is looked for: what is known is written.
+/// The percentage of the budget after which shrinking stops and the results are written.
 const SHRINKING_END_PERCENT: u32 = 95;
 
-/// After so many what is under way is given up.
+/// The percentage of the budget after which all work in progress is abandoned.
 const DEADLINE_PERCENT: u32 = 100;
 
-/// The time of a campaign, from its beginning on.
+/// Tracks a campaign's elapsed time against its budget.
 pub(crate) struct BudgetClock {
     started_at: Instant,
     budget: Option<Duration>,
 }
 
 impl BudgetClock {
-    /// It begins now.
+    /// Starts the clock.
     pub(super) fn new(spec: &Spec) -> BudgetClock {
         BudgetClock { started_at: now(), budget: spec.budget_seconds.map(Duration::from_secs) }
     }
@@ -40,12 +41,13 @@ impl BudgetClock {
             .is_some_and(|remaining| remaining.is_zero())
     }
 
-    /// Whether all of the budget is spent: what is under way is given up.
+    /// Returns `true` if the whole budget is spent, in which case work in progress must be abandoned.
     pub(super) fn is_expired(&self) -> bool {
         self.remaining(DEADLINE_PERCENT).is_some_and(|remaining| remaining.is_zero())
     }
 
-    /// How long one of so many searches may take, so many at a time. Half of what is left is for those that they lead to.
+    /// Returns the time limit for each of `searches` shrink searches, of which `parallelism` run in parallel. Half of
+    /// the remaining time is reserved for follow-up searches. Returns `None` if there is no budget.
     pub(super) fn time_per_search(&self, searches: usize, parallelism: usize) -> Option<Duration> {
         let rounds = u32::try_from(searches.div_ceil(parallelism.max(1))).unwrap_or(u32::MAX).max(1);
         self.remaining(SHRINKING_END_PERCENT).map(|remaining| remaining / 2 / rounds)

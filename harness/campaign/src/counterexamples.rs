@@ -1,5 +1,5 @@
-//! The gallery: counterexamples that are shrunk as far as a number of runs allows. A bound on time would give another
-//! result on another machine; this one gives the same bytes everywhere.
+//! Shrinks counterexamples for the gallery with a limit on the number of runs. Unlike a time limit, this limit gives
+//! the same result on every machine.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -10,9 +10,11 @@ use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::shrink::{Options, ShrinkError, Shrunk, shrink};
 
-/// Shrinks `trial`, which shows `signature`, asking about at most `max_candidates` candidates. One at a time: which
-/// candidates are asked about before the bound is reached would depend on the number of jobs otherwise. `should_stop`
-/// ends it early.
+/// Shrinks `trial` while preserving `signature`, trying at most `max_candidates` candidates. Ends early if
+/// `should_stop` returns `true`.
+///
+/// Candidates run one at a time. Otherwise, the set of candidates tried before the limit would depend on the number of
+/// jobs.
 pub fn shrink_bounded(
     trial: Trial,
     signature: &Signature,

@@ -1,4 +1,5 @@
-//! A campaign as a TOML file. What it leaves out has a default, and a flag of the command line goes before it.
+//! Campaign options, from a TOML file or from command-line flags. Flags override the file, and omitted options have
+//! defaults.
 //!
 //! ```toml
 //! name = "nightly"
@@ -17,13 +18,13 @@ use serde::{Deserialize, Deserializer};
 use crate::real_duration;
 use crate::untrusted::toml_error;
 
-/// What a run's process can be given, in MiB.
+/// The allowed range of the per-run memory limit, in MiB.
 const MEMORY_MIB: RangeInclusive<u64> = 64..=1_048_576;
 
-/// How often the canary can be run.
+/// The allowed range of the number of canary runs.
 const CANARY_RUNS: RangeInclusive<u64> = 1..=10_000_000;
 
-/// What a person says of a campaign, as a file or as flags.
+/// The options of a campaign, as specified in a file or with flags.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, clap::Args)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 #[command(next_help_heading = "Scenarios")]
@@ -102,12 +103,12 @@ pub struct CampaignOptions {
     pub accepted: Option<PathBuf>,
 }
 
-/// A range of seeds, perhaps without an end.
+/// A range of seeds, which may be unbounded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seeds {
-    /// The first.
+    /// The first seed.
     pub first: u64,
-    /// How many.
+    /// The number of seeds, or `None` if the range is unbounded.
     pub count: Option<u64>,
 }
 
@@ -118,12 +119,12 @@ impl From<Range<u64>> for Seeds {
 }
 
 impl CampaignOptions {
-    /// A file; an `Err` says in which line it is none, and why.
+    /// Parses the text of a campaign file. The error includes the line number and the reason.
     pub fn parse(text: &str) -> Result<CampaignOptions, String> {
         toml::from_str(text).map_err(|error| toml_error(text, &error))
     }
 
-    /// This, and where it says nothing, what `other` says.
+    /// Merges two sets of options. Values that are set in `self` take precedence over `other`.
     #[must_use]
     pub fn or(self, other: CampaignOptions) -> CampaignOptions {
         let non_empty_or = |preferred: Vec<String>, other| if preferred.is_empty() { other } else { preferred };
@@ -150,7 +151,7 @@ impl CampaignOptions {
     }
 }
 
-/// `7`, `0..50` without its end, or `17..` without an end.
+/// Parses a single seed (`7`), a half-open range (`0..50`) or an unbounded range (`17..`).
 fn parse_seeds(text: &str) -> Result<Seeds, String> {
     let Some(first) = text.trim().strip_suffix("..") else {
         return crate::plan::seeds::parse(text.trim()).map(Seeds::from);

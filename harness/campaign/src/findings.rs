@@ -1,9 +1,12 @@
-//! What the runs of a campaign found, each finding once.
+//! Groups a campaign's failing runs into distinct findings.
 //!
-//! Two runs show one bug if they have one signature, and if the faults that the first of them needs, once it is shrunk, are
-//! among those of the second. So a stale read that needs no fault at all is one finding, under whatever faults it is seen, and a
-//! write that is lost to a crash is another than one that is lost to a cut. What a run shows without its faults, too, needs none. The first run in the order of the campaign stands for
-//! a finding: what is found does not depend on how many machines looked.
+//! Two runs have the same bug if they have the same signature, and if the second run includes all faults that the first
+//! run still needs after shrinking. For example, a stale read that needs no fault is one finding regardless of the
+//! faults that were injected. A write that is lost in a crash is a different finding from a write that is lost in a
+//! partition. An anomaly that also occurs when the run's faults are removed counts as needing no fault.
+//!
+//! Each finding is represented by its first run in campaign order, so the findings do not depend on the number of
+//! machines.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -18,39 +21,39 @@ use super::spec::Cell;
 pub use crate::compat::in_findings::*;
 use crate::judge::signature::Signature;
 
-/// So many findings of one signature are told apart; runs that need yet other faults are counted with the first.
+/// The maximum number of distinct findings for one signature. Further runs are counted under an existing finding.
 const MAX_FINDINGS_PER_SIGNATURE: usize = 4;
 
-/// So many signatures are shrunk; of more there is only the first run.
+/// The maximum number of signatures to shrink. For further signatures, only the first run is reported.
 const MAX_SHRUNK_SIGNATURES: usize = 50;
 
-/// A finding.
+/// A distinct failure that occurred in one or more runs of a campaign.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// What was seen, in which system.
+    /// The system, checker and anomaly.
     pub signature: Signature,
-    /// The families of the faults that it needs.
+    /// The fault families that are needed to trigger the failure.
     pub families: BTreeSet<String>,
-    /// In how many runs.
+    /// The number of runs with this failure.
     pub runs: u64,
-    /// The first of them.
+    /// The first run with this failure.
     pub first: FirstRun,
-    /// What the operation asked that can't be explained, each with the first run in which it did: a `read` that is stale is one thing,
-    /// a `cas` that went through another.
+    /// Maps each type of anomalous operation to the first run in which it occurred. This distinguishes, for example, a
+    /// stale `read` from a `cas` that wrongly succeeded.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub shown_by: BTreeMap<String, FirstRun>,
-    /// The smallest run that shows it, if there is one.
+    /// The smallest run that reproduces the failure, if one is available.
     pub shrunk: Option<ShrinkSummary>,
-    /// Why there is none.
+    /// The reason that the run was not shrunk.
     pub not_shrunk: Option<String>,
-    /// Where its report and capsule are, in the folder of the campaign.
+    /// The directory of the finding's report and capsule, relative to the campaign's directory.
     pub folder: Option<String>,
 }
 
 impl Finding {
-    /// `raft/linearizable/stale-read under crash, partition`
+    /// Returns the finding's title, such as `raft/linearizable/stale-read under crash, partition`.
     ///
-    /// The wording must not change: the title identifies the finding in stored results and in GitHub issues.
+    /// The wording must not change, because the title identifies the finding in stored results and in GitHub issues.
     pub fn title(&self) -> String {
         let families: Vec<&str> = self.families.iter().map(String::as_str).collect();
         let faults = if families.is_empty() { "no fault".to_owned() } else { families.join(", ") };
@@ -58,54 +61,58 @@ impl Finding {
     }
 }
 
-/// The first run that showed something.
+/// Identifies the first run in which a failure occurred.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FirstRun {
-    /// Its number.
+    /// The run's number within the campaign.
     pub number: u64,
-    /// What was run.
+    /// The run's scenario.
     #[serde(flatten)]
     pub cell: Cell,
-    /// Its seed.
+    /// The run's seed.
     pub seed: u64,
 }
 
-/// A run that stands for a finding that is not known yet.
+/// A failing run that matches no existing finding, and is waiting to be shrunk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PendingFinding {
-    /// What it shows.
+    /// The signature of the failure.
     pub signature: Signature,
-    /// The run.
+    /// The run in which the failure first occurred.
     pub first: FirstRun,
-    /// The families of its faults.
+    /// The fault families that were injected in the run.
     pub families: BTreeSet<String>,
-    /// Whether it is worth a search for the smallest run.
+    /// Whether the run should be shrunk. This is `false` once too many signatures have been shrunk.
     pub is_shrunk: bool,
 }
 
 impl PendingFinding {
-    /// The name of the folder of its files.
+    /// Returns the name of the directory for the finding's files.
     pub fn dir_name(&self) -> String {
         let FirstRun { number, cell, seed } = &self.first;
         let Signature { checker, anomaly, .. } = &self.signature;
-        // What tells it from all others comes first, since long lists of nemeses are cut off.
+        // Put the unique part first, because a long list of nemeses is truncated.
         let unique_prefix = format!("{}-{checker}-{anomaly}-{number}", cell.system);
         let name = format!("{unique_prefix}-{}-{seed}-{}", cell.workload, cell.nemesis);
         name.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '-' }).take(200).collect()
     }
 }
 
-/// What is known of a signature.
+/// The findings that share one signature.
 #[derive(Default)]
 struct SignatureGroup {
     findings: Vec<Finding>,
-    /// Runs that were shrunk to a finding that was known already, by their numbers, and its place.
+    /// Runs that shrank to an existing finding. Maps each run number to the finding's index in `findings`.
     duplicates: BTreeMap<u64, usize>,
 }
 
 impl SignatureGroup {
-    /// The place of the finding that a run with these faults is of. One that shows nothing without its faults may still be of a finding
-    /// that needs none, and only its smallest run tells: so it is of that one only if enough were tried.
+    /// Returns the index of the finding that a run with these faults belongs to, or `None` if the run must be shrunk
+    /// first.
+    ///
+    /// A run that passes without its faults may still belong to a finding that needs no fault, and only shrinking can
+    /// determine that. The run is therefore assigned to such a finding only after `MAX_FINDINGS_PER_SIGNATURE` runs
+    /// have been shrunk.
     fn finding_index(&self, number: u64, families: &BTreeSet<String>) -> Option<usize> {
         let position_where = |predicate: &dyn Fn(&Finding) -> bool| self.findings.iter().position(predicate);
         let is_match = |finding: &Finding| {
@@ -125,7 +132,9 @@ impl SignatureGroup {
     }
 }
 
-/// Finds them all: `shrink` is asked for the findings of several runs at a time, and answers in their order.
+/// Groups the runs in the journal at `runs` into findings.
+///
+/// `shrink` is called with batches of pending runs, and must return their findings in the same order.
 pub fn gather<E: From<JournalError>>(
     runs: &Path,
     mut shrink: impl FnMut(&[PendingFinding]) -> Result<Vec<Finding>, E>,
@@ -144,7 +153,7 @@ pub fn gather<E: From<JournalError>>(
     }
 }
 
-/// Counts the runs of what is known; of each signature, the first run that is of nothing known.
+/// Recounts the runs of each existing finding. For each signature, returns the first run that matches no finding.
 fn scan_journal(
     journal_path: &Path,
     groups: &mut BTreeMap<Signature, SignatureGroup>,
@@ -235,7 +244,8 @@ mod tests {
         record
     }
 
-    /// Gathers, where a run needs the first of its families only; what is found is `anomaly families first×runs`.
+    /// Groups the records, assuming that each run needs only its first fault family. Each finding is formatted as
+    /// `anomaly families first×runs`.
     fn summarize_findings(records: &[RunRecord]) -> Vec<String> {
         summarize_findings_with(records, |pending| pending.families.iter().take(1).cloned().collect())
     }
@@ -313,7 +323,7 @@ mod tests {
         );
     }
 
-    /// Where faults only change what happens by chance, every smallest run is without them.
+    /// If the faults trigger the bug only by changing the timing, every shrunk run is free of faults.
     #[test]
     fn runs_that_shrink_to_no_faults_form_one_finding() {
         let records: Vec<_> = (0..9).map(|number| record(number, "stale", &["slow"])).collect();

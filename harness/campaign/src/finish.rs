@@ -1,5 +1,5 @@
-//! From the finished runs of a campaign to its findings and its files: the same for a campaign that one machine did, and for one that
-//! was merged.
+//! Turns a campaign's finished runs into findings and output files. Single-machine campaigns and merged campaigns share
+//! this code.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -19,27 +19,30 @@ use super::{CampaignError, github, junit, summary};
 use crate::jobs::{Jobs, JobsError};
 use crate::untrusted;
 
-/// The file in a finding's folder that says what it is: with it the search needs not be done again.
+/// The file that describes a finding in its directory. If the file exists, the finding does not need to be shrunk
+/// again.
 const FINDING_FILE: &str = "finding.json";
 
-/// Finished runs, and what else is needed to say what they come to.
+/// The inputs for computing a campaign's outcome from its finished runs.
 pub(super) struct Finalizer<'a> {
     pub(super) spec: &'a Spec,
-    /// Where the runs are, and all files go.
+    /// The campaign's directory, which contains the journal and receives all output files.
     pub(super) dir: &'a Path,
-    /// What was shrunk in one of these folders is taken from there.
+    /// Directories of other shards. Findings that were already shrunk there are copied instead of being shrunk again.
     pub(super) shard_dirs: &'a [PathBuf],
     pub(super) jobs: &'a Jobs<'a>,
     pub(super) clock: &'a BudgetClock,
-    /// The campaign that it is compared with; the last one in the same place, if none is named.
+    /// The campaign to compare with. Defaults to the previous campaign in the same location.
     pub(super) baseline: Option<EarlierCampaign>,
-    /// Why there are no more runs, if the campaign was stopped.
+    /// The reason that the runs ended early, if the campaign was interrupted.
     pub(super) interrupted: Option<String>,
 }
 
 impl Finalizer<'_> {
-    /// Gathers the findings, and writes everything that is a function of the runs. If it was stopped, what is known is
-    /// written as well, and an `Err` says so: only what has ended has [`RESULTS_FILE`].
+    /// Collects the findings and writes all files that are derived from the runs.
+    ///
+    /// If the campaign was interrupted, this writes the partial results and returns an error. Only a completed campaign
+    /// has a [`RESULTS_FILE`] file.
     pub(super) fn run(
         self,
         summary_path: KnownBugs,
@@ -67,7 +70,7 @@ impl Finalizer<'_> {
             match batch_result {
                 Ok(batch_result) => Ok(batch_result),
                 Err(JobsError::Failed(error)) => Err(error),
-                // Nothing is searched now; what was found before the stop is there.
+                // After a stop, no new search runs. This only loads the findings that were shrunk before the stop.
                 Err(JobsError::Stopped { .. }) => {
                     pending.iter().map(|candidate| searches.load_or_shrink(candidate, pending.len())).collect()
                 }
@@ -111,10 +114,10 @@ impl Finalizer<'_> {
     }
 }
 
-/// The summary for people.
+/// The file name of the human-readable summary.
 pub(super) const SUMMARY_FILE: &str = "summary.md";
 
-/// The searches for the smallest run of each finding.
+/// Shrinks the first run of each finding.
 struct FindingShrinker<'a> {
     spec: &'a Spec,
     dir: &'a Path,
@@ -123,12 +126,13 @@ struct FindingShrinker<'a> {
     parallelism: usize,
     pool: Pool<'a>,
     is_interrupted: &'a (dyn Fn() -> bool + Sync),
-    /// Whether one was given up since the campaign was stopped.
+    /// Whether any search was abandoned because the campaign was interrupted.
     abandoned: &'a AtomicBool,
 }
 
 impl FindingShrinker<'_> {
-    /// One of so many.
+    /// Returns the finding for a pending run, reusing a saved result if there is one. `batch_size` is the number of
+    /// searches that share the time budget.
     fn load_or_shrink(&self, pending: &PendingFinding, batch_size: usize) -> Result<Finding, CampaignError> {
         let name = pending.dir_name();
         let finding_dir = self.dir.join("findings").join(&name);
@@ -147,7 +151,8 @@ impl FindingShrinker<'_> {
         Ok(finding)
     }
 
-    /// The smallest run, else the run itself, else only that it was seen.
+    /// Shrinks the run. If shrinking fails, saves the original run instead. If that also fails, returns a finding
+    /// without files.
     fn shrink(&self, pending: &PendingFinding, dir: &Path, name: &str, batch_size: usize) -> Finding {
         let make_finding = |shrunk: Option<ShrinkSummary>, not_shrunk, has_dir: bool| Finding {
             signature: pending.signature.clone(),
@@ -197,7 +202,7 @@ impl FindingShrinker<'_> {
     }
 }
 
-/// What an earlier search left in the file at `path`.
+/// Loads the finding that an earlier search saved at `path`.
 fn load_saved_finding(path: &Path, pending: &PendingFinding) -> Result<Finding, CampaignError> {
     let file_error = |reason: &dyn std::fmt::Display| {
         CampaignError::Unusable(format!(

@@ -1,4 +1,4 @@
-//! The folder of a campaign: what is in it, how it is begun, and how it is gone on with.
+//! A campaign's output directory: its files, and how a campaign is started or resumed in it.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -13,29 +13,29 @@ pub use crate::compat::in_folder::*;
 use crate::report::count;
 use crate::untrusted;
 
-/// What was chosen, and is the campaign.
+/// The file that holds the campaign's specification.
 pub(super) const SPEC_FILE: &str = "campaign.json";
 
-/// The finished runs, one a line.
+/// The journal of finished runs, with one run per line.
 pub(super) const JOURNAL_FILE: &str = "runs.jsonl";
 
-/// What it came to. It is written last.
+/// The file that holds the campaign's outcome. It is written last.
 pub(super) const RESULTS_FILE: &str = "results.json";
 
-/// Its other files and folders.
+/// The campaign's remaining files and directories.
 pub(super) const OTHER_ENTRIES: [&str; 5] = ["findings", "issues", "junit.xml", "summary.md", JOURNAL_FILE];
 
-/// The finished runs of a campaign, ready for more.
+/// The journal of a campaign that was just started or resumed.
 pub(super) struct OpenJournal {
-    /// Where more are written.
+    /// The journal to append finished runs to.
     pub(super) journal: Journal,
-    /// How many there are.
+    /// The number of runs that are already in the journal.
     pub(super) completed_runs: u64,
-    /// The first number that may be missing.
+    /// The lowest run number that may not be in the journal yet.
     pub(super) next_run: u64,
 }
 
-/// Where the campaign goes unless a person says otherwise.
+/// Returns the default output directory for a campaign.
 pub fn default_dir(spec: &Spec) -> PathBuf {
     let shard = if spec.shard.is_partial() {
         format!("-shard-{}-of-{}", spec.shard.index(), spec.shard.count())
@@ -45,7 +45,8 @@ pub fn default_dir(spec: &Spec) -> PathBuf {
     Path::new("results/campaigns").join(format!("{}-{}{shard}", spec.name, spec.first_seed))
 }
 
-/// A new campaign in a folder, from which one that has ended is set aside.
+/// Starts a new campaign in `dir`. A finished campaign in the directory is archived first, and an unfinished campaign
+/// is an error.
 pub(super) fn begin(dir: &Path, spec: &Spec) -> Result<OpenJournal, CampaignError> {
     let has_ended = dir.join(RESULTS_FILE).exists() || archives::incomplete_archive(dir).is_some();
     if dir.join(SPEC_FILE).exists() && !has_ended {
@@ -60,7 +61,7 @@ pub(super) fn begin(dir: &Path, spec: &Spec) -> Result<OpenJournal, CampaignErro
     Ok(OpenJournal { journal, completed_runs: 0, next_run: 0 })
 }
 
-/// Goes on with what an interrupt left; where nothing was begun, it begins.
+/// Resumes an interrupted campaign, or starts a new campaign if the directory has none.
 pub(super) fn resume(dir: &Path, spec: &Spec) -> Result<OpenJournal, CampaignError> {
     if !dir.join(SPEC_FILE).exists() || archives::incomplete_archive(dir).is_some() {
         return begin(dir, spec);
@@ -83,7 +84,7 @@ pub(super) fn resume(dir: &Path, spec: &Spec) -> Result<OpenJournal, CampaignErr
     Ok(OpenJournal { journal, completed_runs: done, next_run: next })
 }
 
-/// The campaign in a folder; an `Err` if there is none that goes on here.
+/// Reads the campaign specification in `dir`. Fails if it is missing, invalid or from an incompatible version.
 pub(super) fn read_spec(dir: &Path) -> Result<Spec, CampaignError> {
     let path = dir.join(SPEC_FILE);
     let file_error = |reason: &dyn std::fmt::Display| CampaignError::Unusable(format!("{}: {reason}", path.display()));
@@ -107,23 +108,23 @@ pub(super) fn create(dir: &Path) -> Result<(), CampaignError> {
     capsule::create_output_dir(dir).map_err(CampaignError::Unusable)
 }
 
-/// Writes a file, whole or not at all.
+/// Writes a file atomically.
 pub(super) fn write_atomic(dir: &Path, name: &str, text: &str) -> Result<(), CampaignError> {
     let path = dir.join(name);
     capsule::write_atomically(&path, text).map_err(|error| CampaignError::Files(path, error))
 }
 
-/// The text of [`SPEC_FILE`].
+/// Serializes the specification for the [`SPEC_FILE`] file.
 pub(super) fn spec_json(spec: &Spec) -> String {
     serde_json::to_string_pretty(spec).expect("a campaign has a JSON form") + "\n"
 }
 
-/// Copies the files in a folder.
+/// Copies the regular files of one directory to another, without recursing.
 pub(super) fn copy_files(from: &Path, to: &Path) -> Result<(), CampaignError> {
     let result = fs::create_dir_all(to).and_then(|()| {
         for entry in fs::read_dir(from)? {
             let entry = entry?;
-            // A link may lead to what is none of the campaign's.
+            // Skip symlinks, which could point outside the campaign.
             if entry.file_type()?.is_file() {
                 fs::copy(entry.path(), to.join(entry.file_name()))?;
             }

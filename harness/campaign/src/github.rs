@@ -1,4 +1,5 @@
-//! What GitHub shows of a campaign: annotations, and an issue for every finding that has none, which is closed once it is gone.
+//! GitHub integration for campaigns: workflow annotations, artifact downloads, and one issue per finding, which is
+//! closed when the finding is fixed.
 
 use std::io::{self, ErrorKind, Write};
 use std::path::Path;
@@ -13,10 +14,10 @@ use super::regressions::RegressionStatus;
 use super::summary;
 use crate::untrusted::single_line;
 
-/// GitHub shows ten annotations of a step, and leaves out the others.
+/// GitHub shows at most ten annotations per step and drops the rest.
 const MAX_ANNOTATIONS: usize = 10;
 
-/// The workflow commands that make annotations.
+/// Returns the workflow commands that create annotations for the outcome.
 pub fn annotations(outcome: &Outcome) -> Vec<String> {
     let title = format!("netsplit campaign {}", outcome.campaign.name);
     let level = if outcome.exit_code == 2 { "warning" } else { "error" };
@@ -29,34 +30,35 @@ pub fn annotations(outcome: &Outcome) -> Vec<String> {
         .collect()
 }
 
-/// As `@actions/core` escapes the text of a command.
+/// Escapes the message of a workflow command, as `@actions/core` does.
 fn escape_data(text: &str) -> String {
     text.replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A")
 }
 
-/// As it escapes a property.
+/// Escapes a property of a workflow command, as `@actions/core` does.
 fn escape_property(text: &str) -> String {
     escape_data(text).replace(':', "%3A").replace(',', "%2C")
 }
 
-/// GitHub takes no longer title.
+/// The maximum length of a GitHub issue title.
 const MAX_TITLE_CHARS: usize = 256;
 
-/// GitHub's search takes 256 characters: so many are left for what is searched, beside what `gh` adds to it.
+/// The maximum length of a search phrase. GitHub allows 256 characters per query, which must include the qualifiers
+/// that `gh` adds.
 const MAX_SEARCH_CHARS: usize = 128;
 
-/// An issue to be.
+/// A GitHub issue to open for a finding.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Issue {
-    /// Its title, which is the finding's own.
+    /// The issue's title, derived from the finding's title.
     pub title: String,
-    /// A word in its text that no other finding has, by which whoever finds it again finds the issue.
+    /// A unique ID in the issue's body. Later campaigns search for it to find the existing issue.
     finding_id: String,
-    /// Its text.
+    /// The issue's body.
     pub body: String,
 }
 
-/// The issues of the findings that are not accepted, at most so many.
+/// Returns up to `max_issues` issues for the findings that are not known issues.
 pub fn issues(outcome: &Outcome, max_issues: usize) -> Vec<Issue> {
     let issue = |finding: &Finding| {
         let (title, spec) = (issue_title(&finding.title()), &outcome.campaign);
@@ -83,7 +85,8 @@ fn compute_finding_id(title: &str) -> String {
     format!("{:x}", Sha256::digest(title))[..16].to_owned()
 }
 
-/// Closes the open issue of a finding that is gone; whether there was one. `comment` becomes its last comment.
+/// Closes the open issue of a fixed finding, with `comment` as the closing comment. Returns `false` if there is no open
+/// issue.
 pub fn close(finding: &str, comment: &str) -> io::Result<bool> {
     let finding_id = compute_finding_id(&issue_title(finding));
     let open_issue = find_open_issue(&format!("in:body {finding_id}"), |issue| contains(&issue["body"], &finding_id))?;
@@ -93,9 +96,9 @@ pub fn close(finding: &str, comment: &str) -> io::Result<bool> {
 }
 
 impl Issue {
-    /// Files it through GitHub's own program, unless it is open already; whether it was filed.
+    /// Opens the issue with the GitHub CLI. Returns `false` if the issue is already open.
     pub fn file(&self) -> io::Result<bool> {
-        // Netsplit 0.1.0 wrote no mark: its issues have the title alone.
+        // Issues from netsplit 0.1.0 have no finding ID, so also search by title.
         let find_by_id = || {
             find_open_issue(&format!("in:body {}", self.finding_id), |issue| contains(&issue["body"], &self.finding_id))
         };
@@ -104,12 +107,12 @@ impl Issue {
         if find_by_id()?.is_some() || find_by_title()?.is_some() {
             return Ok(false);
         }
-        // No argument of a program may be as long as a text.
+        // Pass the body on standard input, because it may exceed the length limit for an argument.
         gh(&["issue", "create", "--title", &self.title, "--body-file", "-"], &self.body)?;
         Ok(true)
     }
 
-    /// The words of the title that a search can take.
+    /// Returns the leading words of the title that fit in a search query.
     fn title_prefix(&self) -> String {
         let mut length = 0;
         let fits = |word: &&str| {
@@ -120,7 +123,7 @@ impl Issue {
     }
 }
 
-/// The first open issue that a search finds for which `predicate` holds.
+/// Searches the open issues, and returns the first result that satisfies `predicate`.
 fn find_open_issue(search: &str, predicate: impl Fn(&Value) -> bool) -> io::Result<Option<Value>> {
     let fields = "number,title,body";
     let list_args = ["issue", "list", "--state", "open", "--limit", "100", "--json", fields, "--search", search];
@@ -132,7 +135,7 @@ fn contains(text: &Value, needle: &str) -> bool {
     text.as_str().is_some_and(|text| text.contains(needle))
 }
 
-/// An artifact of a run of GitHub's Actions.
+/// An artifact of a GitHub Actions workflow run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Artifact {
     host: String,
@@ -142,7 +145,7 @@ pub struct Artifact {
 }
 
 impl Artifact {
-    /// The one whose page has this address: `https://github.com/OWNER/REPOSITORY/actions/runs/1/artifacts/2`.
+    /// Parses an artifact URL of the form `https://github.com/OWNER/REPOSITORY/actions/runs/1/artifacts/2`.
     pub fn from_url(url: &str) -> Option<Artifact> {
         let parts: Vec<&str> = url.strip_prefix("https://")?.trim_end_matches('/').split('/').collect();
         let [host, owner, repository, "actions", "runs", run, "artifacts", number] = parts[..] else { return None };
@@ -156,7 +159,7 @@ impl Artifact {
         is_valid.then(|| Artifact { host, repository, run_id: run.into(), artifact_id: number.into() })
     }
 
-    /// Puts its files into a folder.
+    /// Downloads the artifact's files into `dir`.
     pub fn fetch(&self, dir: &Path) -> io::Result<()> {
         let Artifact { host, repository, run_id: run, artifact_id: number } = self;
         let api_path = format!("repos/{repository}/actions/artifacts/{number}");
@@ -167,7 +170,7 @@ impl Artifact {
     }
 }
 
-/// What GitHub's program says that reads `input`.
+/// Runs the GitHub CLI with `input` on standard input, and returns its standard output.
 fn gh(arguments: &[&str], input: &str) -> io::Result<String> {
     let mut command = Command::new("gh");
     command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -175,7 +178,7 @@ fn gh(arguments: &[&str], input: &str) -> io::Result<String> {
         ErrorKind::NotFound => io::Error::other("the GitHub CLI (`gh`) is not installed (https://cli.github.com)"),
         _ => io::Error::other(format!("cannot run `gh`: {error}")),
     })?;
-    // One that ends before it has read all says why in its status.
+    // Ignore a write error. If `gh` exits before reading all of its input, the exit status reports the cause.
     let _write_result = child.stdin.take().expect("stdin is piped").write_all(input.as_bytes());
     let output = child.wait_with_output()?;
     if output.status.success() {

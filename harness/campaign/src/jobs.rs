@@ -1,4 +1,4 @@
-//! Doing many pieces of work, several at a time, with results in the order of the pieces.
+//! Runs work items in parallel and delivers the results in order.
 
 #[doc(hidden)]
 pub use crate::compat::in_jobs::*;
@@ -7,43 +7,43 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc;
 
-/// How a sweep is done: nothing of it changes a result.
+/// Controls the parallelism, cancellation and progress reporting of a sweep. These settings never affect the results.
 #[derive(Clone, Copy)]
 pub struct Jobs<'a> {
-    /// How many pieces at a time.
+    /// The number of items to process in parallel.
     pub at_a_time: usize,
-    /// Asked before each piece: after a yes none is begun.
+    /// Called before each item starts. Once it returns `true`, no further item starts.
     pub stop: &'a (dyn Fn() -> bool + Sync),
-    /// Called after each piece how many are done, of how many.
+    /// Called after each item with the number of completed items and the total.
     pub progress: &'a dyn Fn(u64, u64),
 }
 
 impl Jobs<'static> {
-    /// As many at a time as there are cores, to the end, and nobody is told how far it is.
+    /// Returns settings with one job per core, no cancellation and no progress reporting.
     pub fn quiet() -> Jobs<'static> {
         let core_count = std::thread::available_parallelism().map_or(1, usize::from);
         Jobs { at_a_time: core_count, stop: &|| false, progress: &|_, _| () }
     }
 }
 
-/// Why not all pieces are done.
+/// The reason why some work items were not completed.
 #[derive(Debug, thiserror::Error)]
 pub enum JobsError<E> {
-    /// It was stopped.
+    /// The work was canceled.
     #[error("stopped after {done} of {all}")]
     Stopped {
-        /// How many are done.
+        /// The number of completed items.
         done: u64,
-        /// Of how many.
+        /// The total number of items.
         all: u64,
     },
-    /// One of them failed.
+    /// A work item failed.
     #[error(transparent)]
     Failed(#[from] E),
 }
 
 impl Jobs<'_> {
-    /// What `work` makes of every item, in their order; the first that fails ends it.
+    /// Applies `work` to every item and returns the results in order. Stops at the first error.
     pub fn try_map<I: Sync, T: Send, E: Send>(
         &self,
         items: &[I],
@@ -73,8 +73,10 @@ impl Jobs<'_> {
         }
     }
 
-    /// Does `work` for every number, and hands the results to `on_result` in their order. `on_result` says whether to
-    /// go on; after a no no more are begun, and what is under way is still taken.
+    /// Calls `work` for every number, and passes the results to `on_result` in order.
+    ///
+    /// Once `on_result` returns `false`, no further work starts. The results of work already in progress are still
+    /// passed to `on_result`.
     pub fn for_each_ordered<T: Send>(
         &self,
         numbers: Range<u64>,

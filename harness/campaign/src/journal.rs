@@ -1,5 +1,6 @@
-//! The finished runs on disk, one a line, in the order of their numbers. What was being written when the machine went down is a
-//! line without an end, and is taken off when the campaign goes on.
+//! The journal of finished runs: one JSON record per line, ordered by run number.
+//!
+//! A crash during a write leaves a last line without a newline. That line is removed when the campaign resumes.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
@@ -11,34 +12,36 @@ use super::spec::Spec;
 pub use crate::compat::in_journal::*;
 use crate::untrusted::{self, sanitize};
 
-/// The longest line that is read: far more than a run with everything that was found in it.
+/// The maximum length of a line. It is far larger than the record of a run with all of its anomalies.
 const MAX_LINE_BYTES: u64 = 16 << 20;
 
-/// Why finished runs can't be read.
+/// An error from reading or writing a journal.
 #[derive(Debug, thiserror::Error)]
 pub enum JournalError {
-    /// The file can't be read, or not be written.
+    /// The file could not be read or written.
     #[error("{path}: {error}", path = .0.display(), error = .1)]
     Io(PathBuf, io::Error),
-    /// A line is none of a campaign's.
+    /// A line is not a valid record of this campaign. The fields are the path, the line number and the reason.
     #[error("{path}, line {number}: {what}", path = .0.display(), number = .1, what = .2)]
     Line(PathBuf, u64, String),
 }
 
-/// The file that finished runs are added to.
+/// An append-only file of finished runs.
 pub struct Journal {
     file: File,
 }
 
 impl Journal {
-    /// Begins an empty one.
+    /// Creates an empty journal.
     pub fn create(path: &Path) -> Result<Journal, JournalError> {
         let file = File::create(path).map_err(|error| JournalError::Io(path.into(), error))?;
         Ok(Journal { file })
     }
 
-    /// Goes on with one that may be torn at its end, after as many runs as are returned, and the first number that may be
-    /// missing. A line that is whole and still no run of this campaign is an `Err`.
+    /// Reopens a journal for appending, and removes an incomplete last line.
+    ///
+    /// Returns the journal, the number of runs in it, and the lowest run number that may be missing. Fails if a
+    /// complete line is not a run of this campaign.
     pub fn resume(path: &Path, spec: &Spec) -> Result<(Journal, u64, u64), JournalError> {
         let io_error = |error| JournalError::Io(path.into(), error);
         let (mut valid_bytes, mut run_count, mut next_run) = (0, 0, 0);
@@ -61,7 +64,7 @@ impl Journal {
         Ok((Journal { file }, run_count, next_run))
     }
 
-    /// Adds a run, in one write.
+    /// Appends a run's record with a single write.
     pub fn add(&mut self, record: &RunRecord) -> io::Result<()> {
         self.file.write_all(encode_line(record).as_bytes())
     }
@@ -71,7 +74,7 @@ fn encode_line(record: &RunRecord) -> String {
     netsplit_checker::escape::json(&serde_json::to_string(record).expect("a record has a JSON form")) + "\n"
 }
 
-/// The finished runs, one after the other: there may be more than fit the memory.
+/// Returns an iterator over the finished runs. The records are streamed, because they may not all fit in memory.
 pub fn records(path: &Path) -> Result<impl Iterator<Item = Result<RunRecord, JournalError>>, JournalError> {
     let owned_path = path.to_owned();
     Ok(read_lines(path)?.map(move |line| {
@@ -112,8 +115,10 @@ fn read_lines(path: &Path) -> Result<impl Iterator<Item = Result<(String, u64), 
     }))
 }
 
-/// Writes the runs of several files, each in the order of its numbers, into one in that order. A file that is torn counts up to
-/// where it is; those places are returned. An `Err` too if two of them have the same run.
+/// Merges several journals, each sorted by run number, into one sorted journal.
+///
+/// A truncated or unreadable journal contributes the runs before the damage, and its error is included in the returned
+/// list. Fails if a run appears twice.
 pub fn join(from: &[PathBuf], to: &Path) -> Result<Vec<JournalError>, JournalError> {
     let io_error = |error| JournalError::Io(to.to_owned(), error);
     let mut read_errors = Vec::new();

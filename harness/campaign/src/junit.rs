@@ -1,4 +1,5 @@
-//! The outcome as `JUnit` XML, which every CI shows: a suite a system, a test a cell.
+//! Renders a campaign's outcome as `JUnit` XML for CI systems, with one test suite per system and one test case per
+//! scenario.
 
 use std::fmt::Write;
 
@@ -11,7 +12,7 @@ use super::summary;
 use crate::report::count;
 use crate::untrusted::escape_for_file;
 
-/// The text of `junit.xml`.
+/// Returns the contents of `junit.xml`.
 pub fn xml(outcome: &Outcome) -> String {
     let mut suites = outcome.systems().into_iter().map(|system| system_suite(outcome, system)).collect::<Vec<_>>();
     suites.push(self_check_suite(outcome));
@@ -50,7 +51,7 @@ struct TestCase {
     name: String,
     output: String,
     status: TestStatus,
-    /// How long its runs took in simulated time, which every machine agrees on.
+    /// The total simulated time of the runs. Unlike real time, it is the same on every machine.
     simulated_ms: u64,
 }
 
@@ -93,7 +94,8 @@ impl TestCase {
     }
 }
 
-/// GitLab shows the text of an element and not its message, so the text says what the message says, too.
+/// Writes a status element. GitLab displays an element's text but not its `message` attribute, so the text repeats the
+/// message.
 fn write_element(text: &mut String, name: &str, message: &str, body: &str) {
     let full_text = if body.starts_with(message) { body.to_owned() } else { format!("{message}\n{body}") };
     write!(text, "<{name} message=\"{}\">{}</{name}>\n      ", escape_xml(message), escape_xml(&full_text))
@@ -126,7 +128,8 @@ fn system_suite(outcome: &Outcome, system: &str) -> Suite {
     Suite { name: system.into(), cases: cells.map(|cell| scenario_case(outcome, cell)).collect() }
 }
 
-/// A finding is reported where it was first seen; cells that only saw it again fail too, and say where it is.
+/// Builds the test case for a scenario. A finding is described in the scenario where it first occurred. Later scenarios
+/// with the same finding also fail, and refer to that description.
 fn scenario_case(outcome: &Outcome, cell: &CellOutcome) -> TestCase {
     let first_seen_here = |finding: &&Finding| finding.first.cell == cell.cell;
     let new_findings: Vec<&Finding> = outcome.new_findings().filter(first_seen_here).collect();
@@ -176,7 +179,7 @@ fn scenario_case(outcome: &Outcome, cell: &CellOutcome) -> TestCase {
     }
 }
 
-/// What a finding is, and how to see it again.
+/// Describes a finding and how to reproduce it.
 fn describe(finding: &Finding) -> String {
     let mut lines =
         vec![finding.title(), format!("{}, first with seed {}", summary::frequency(finding), finding.first.seed)];
@@ -189,7 +192,7 @@ fn describe(finding: &Finding) -> String {
     lines.join("\n")
 }
 
-/// What the campaign says of itself: the canary, the runs that two processes did, the kept capsules.
+/// Builds the suite of campaign-level checks, including the canary, the determinism check and the regression tests.
 fn self_check_suite(outcome: &Outcome) -> Suite {
     let canary = outcome.canary.to_canary();
     let canary_status = if outcome.canary.alive {
@@ -229,7 +232,8 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
         ),
         simulated_ms: 0,
     }));
-    // What an earlier campaign found may be of a cell that this one has not.
+    // A finding that is carried over from an earlier campaign may belong to a scenario that this campaign does not
+    // have.
     let carried_findings = outcome.new_findings().filter(|finding| is_outside_scenarios(&finding.first));
     cases.extend(carried_findings.map(|finding| TestCase {
         name: finding.title(),
@@ -257,7 +261,8 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
     Suite { name: "netsplit".into(), cases }
 }
 
-/// For XML 1.0, which has no form at all for most control characters.
+/// Escapes text for XML 1.0. Control characters become visible escape sequences, because XML 1.0 cannot represent most
+/// of them.
 fn escape_xml(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in escape_for_file(text).chars() {

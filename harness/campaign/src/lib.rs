@@ -86,19 +86,19 @@ use netsplit_systems as _;
 use journal::JournalError;
 pub use not_run::SweepError;
 
-/// Why a campaign did not come to an outcome.
+/// An error that prevents a campaign from producing an outcome.
 #[derive(Debug, thiserror::Error)]
 pub enum CampaignError {
-    /// What is asked for can't be done, or not in this folder: what, and what to do.
+    /// The options or the directory cannot be used. The message describes the problem and how to fix it.
     #[error("{0}")]
     Unusable(String),
-    /// A file can't be written.
+    /// A file could not be written.
     #[error("cannot write {path}: {error}", path = .0.display(), error = .1)]
     Files(PathBuf, io::Error),
-    /// The finished runs can't be read, or not be written.
+    /// The journal of finished runs could not be read or written.
     #[error(transparent)]
     Journal(#[from] JournalError),
-    /// It was stopped: what is there, and how to go on.
+    /// The campaign was interrupted. The message gives the location of the partial results and explains how to resume.
     #[error("{0}")]
     Stopped(String),
 }

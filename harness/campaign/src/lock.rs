@@ -1,19 +1,21 @@
-//! One campaign at a time in a folder: two that wrote the same journal would count runs twice.
+//! Ensures that only one campaign at a time uses a directory. Two campaigns that shared a journal would count runs
+//! twice.
 
 use std::fs::{File, TryLockError};
 use std::path::Path;
 
 use super::{CampaignError, folder};
 
-/// The file that is locked. It stays when the campaign ends: were it removed, two that came at that moment could lock two files.
+/// The name of the lock file. It is never deleted, because two campaigns that started during the deletion could each
+/// lock a different file.
 const LOCK_FILE: &str = "campaign.lock";
 
-/// Keeps other campaigns out of `dir`, which is made if it is not there, as long as the file lives. The system lets go
-/// of it when this process ends, however it ends.
+/// Locks `dir` against other campaigns until the returned file is dropped, and creates the directory if necessary. The
+/// operating system releases the lock when this process exits for any reason.
 pub(super) fn lock(dir: &Path) -> Result<File, CampaignError> {
     folder::create(dir)?;
     let path = dir.join(LOCK_FILE);
-    // A pipe would be waited for.
+    // Opening a named pipe could block forever.
     if path.symlink_metadata().is_ok_and(|metadata| !metadata.is_file()) {
         return Err(CampaignError::Unusable(format!("{} is not a regular file; delete it", path.display())));
     }
@@ -24,7 +26,7 @@ pub(super) fn lock(dir: &Path) -> Result<File, CampaignError> {
             "{} is in use by another netsplit process; wait for it to finish, or choose a different --out",
             dir.display()
         ))),
-        // Some file systems of a network have no locks.
+        // Some network file systems do not support locks, so continue without a lock.
         Ok(()) | Err(TryLockError::Error(_)) => Ok(file),
     }
 }

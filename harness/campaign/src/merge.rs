@@ -1,5 +1,5 @@
-//! Joining the folders of the shards of a campaign to that of the whole, as one machine would have written it. Of a shard that was torn
-//! counts what is whole: it is no reason to lose the others.
+//! Merges the directories of a campaign's shards into the output that a single machine would have produced. A truncated
+//! shard contributes its complete runs, and does not prevent the other shards from being merged.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -19,8 +19,10 @@ use super::{CampaignError, archives, journal};
 use crate::jobs::Jobs;
 use crate::untrusted;
 
-/// Joins `shards` in the folder `out`, where these findings are `accepted`; shards that are missing are named in what it comes to, and
-/// what is new since the campaign in the folder `since`, or else since the last one in the same place.
+/// Merges `shards` into the directory `out`. `accepted` lists the known issues.
+///
+/// The outcome names any missing shards. It also lists the changes since the campaign in the directory `since`, which
+/// defaults to the previous campaign in the same location.
 pub fn merge(
     shards: &[PathBuf],
     out: &Path,
@@ -74,16 +76,17 @@ fn is_same_path(path: &Path, other: &Path) -> bool {
     }
 }
 
-/// A shard, and its folder.
+/// A shard and its directory.
 type ShardDir<'a> = (Shard, &'a Path);
 
-/// Why nobody knows which shard is in a folder: what says it is not there, or cut off.
+/// Returns the error message if a shard's directory exists, but its campaign specification is missing or truncated.
 fn spec_error(dir: &Path) -> Option<String> {
     let spec_json = untrusted::read_json::<serde_json::Value>(&dir.join(SPEC_FILE));
     spec_json.err().filter(|_| dir.is_dir()).map(|error| format!("{SPEC_FILE}: {error}"))
 }
 
-/// The campaign that all are shards of, each another one; and which each is.
+/// Returns the specification of the whole campaign, and the shard in each directory. Fails if a shard is duplicated or
+/// belongs to a different campaign.
 fn read_shards(folders: &[PathBuf]) -> Result<(Spec, Vec<ShardDir<'_>>), CampaignError> {
     let mut campaign: Option<(Spec, u64)> = None;
     let mut parts: Vec<ShardDir<'_>> = Vec::new();
@@ -111,15 +114,16 @@ fn read_shards(folders: &[PathBuf]) -> Result<(Spec, Vec<ShardDir<'_>>), Campaig
     Ok((spec, parts))
 }
 
-/// The shards that are not there.
+/// Returns the names of the missing shards, such as `2/3`.
 fn missing_shards(parts: &[ShardDir<'_>]) -> Vec<String> {
     let present_parts: BTreeSet<u64> = parts.iter().map(|(shard, _)| shard.index()).collect();
     let shard_count = parts.first().map_or(0, |(shard, _)| shard.count());
     (1..=shard_count).filter(|part| !present_parts.contains(part)).map(|part| format!("{part}/{shard_count}")).collect()
 }
 
-/// What the kept capsules came to, which were replayed with the first shard. A shard that did not come to its end is reported, unless that
-/// its runs are missing says so.
+/// Returns the regression test results, which come from the first shard.
+///
+/// Also adds unfinished shards to `gaps`, unless their missing runs already reveal that they did not finish.
 fn collect_regressions(parts: &[ShardDir<'_>], spec: &Spec, gaps: &mut Gaps) -> Vec<Regression> {
     let mut regressions = Vec::new();
     for (shard, dir) in parts {

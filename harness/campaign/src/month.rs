@@ -1,5 +1,6 @@
-//! A month of nights with a service whose bugs come, are accepted, are mended and come back, on shards of which some are killed or torn:
-//! what each morning's summary says first is held to what is true of the service.
+//! Simulates a month of nightly campaigns, and checks each summary's list of changes against the ground truth.
+//!
+//! The service's bugs are introduced, accepted, fixed and reintroduced. Some shards are lost or truncated.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -23,20 +24,20 @@ use super::summary;
 use super::tests::spec;
 use crate::judge::Overall;
 
-/// A bug of the service.
+/// A bug in the simulated service.
 struct Bug {
     anomaly: &'static str,
-    /// The fault that it needs.
+    /// The fault family that is needed to trigger the bug, if any.
     required_fault: Option<&'static str>,
-    /// In how many of a hundred runs that have it the bug shows.
+    /// The percentage of runs with that fault in which the bug appears.
     percent: u32,
-    /// The days on which it is there.
+    /// The days on which the bug is present.
     days: Range<u32>,
-    /// Those on which it is there again.
+    /// The days on which the bug is present again after a regression.
     regression_days: Range<u32>,
 }
 
-/// Two show by the same signature; the last is so rare that most nights have no seed that shows it.
+/// The first two bugs share a signature. The last bug is so rare that most nightly campaigns miss it.
 const BUGS: [Bug; 4] = [
     Bug { anomaly: "stale-read", required_fault: Some("partition"), percent: 60, days: 3..13, regression_days: 20..24 },
     Bug { anomaly: "stale-read", required_fault: None, percent: 60, days: 8..23, regression_days: NEVER },
@@ -48,7 +49,7 @@ const NEVER: Range<u32> = 0..0;
 
 const NEMESES: [&str; 4] = ["none", "partition", "crash", "crash,partition"];
 
-/// The team accepts the first bug for a week, until it is mended.
+/// The days on which the first bug is listed as a known issue, until it is fixed.
 const ACCEPTED_DAYS: Range<u32> = 5..13;
 
 impl Bug {
@@ -65,7 +66,7 @@ impl Bug {
     }
 }
 
-/// The run of a cell with a seed, on the service as it is on that day.
+/// Returns a synthetic record for one scenario and seed, given the bugs that are present on `day`.
 fn fake_run(number: u64, cell: &Cell, seed: u64, day: u32) -> RunRecord {
     let families: BTreeSet<String> =
         cell.nemesis.split(',').filter(|family| *family != "none").map(str::to_owned).collect();
@@ -98,7 +99,8 @@ fn fake_run(number: u64, cell: &Cell, seed: u64, day: u32) -> RunRecord {
     RunRecord { number, canary: false, cell: cell.clone(), seed, ended: RunOutcome::Judged(numbers) }
 }
 
-/// The smallest run of what was found needs the faults of the bug that it is, and leaves a capsule.
+/// Simulates shrinking. The resulting finding needs exactly the faults of the underlying bug, and has a capsule on
+/// disk.
 fn fake_shrink(pending: &PendingFinding, day: u32, dir: &Path) -> Finding {
     let is_cause = |bug: &&Bug| {
         bug.is_present(day) && bug.anomaly == pending.signature.anomaly && bug.families().is_subset(&pending.families)
@@ -119,8 +121,8 @@ fn fake_shrink(pending: &PendingFinding, day: u32, dir: &Path) -> Finding {
     }
 }
 
-/// The runs of a night on three shards. One is killed on every fifth day, and what it was writing is torn; another is lost on every
-/// seventh.
+/// Writes one night's journals for three shards. Every fifth day, the second shard is killed and its journal is
+/// truncated. Every seventh day, the third shard is lost.
 fn write_shards(campaign_spec: &Spec, day: u32, dir: &Path) -> Vec<PathBuf> {
     let mut files = Vec::new();
     for part in 1..=3 {
@@ -142,7 +144,7 @@ fn write_shards(campaign_spec: &Spec, day: u32, dir: &Path) -> Vec<PathBuf> {
     files
 }
 
-/// Runs an earlier run again: the service of that day shows its bug, or not.
+/// Simulates replaying an earlier finding. The replay fails if the bug is present on `day`.
 fn fake_replay(file: &Path, finding: &Finding, day: u32) -> Regression {
     assert!(file.exists(), "{}", file.display());
     let is_present = BUGS.iter().any(|bug| {
@@ -155,7 +157,7 @@ fn fake_replay(file: &Path, finding: &Finding, day: u32) -> Regression {
     }
 }
 
-/// A night's campaign, merged and compared with the last one.
+/// Runs one nightly campaign, merges its shards, and compares it with the previous campaign.
 fn run_nightly(day: u32, root: &Path, previous: Option<&Path>) -> Outcome {
     let dir = root.join(format!("{day:02}"));
     fs::create_dir(&dir).unwrap();
@@ -200,7 +202,7 @@ fn nightly_summaries_report_changes_correctly() {
     let mut fixed_days: BTreeMap<String, u32> = BTreeMap::new();
     for day in 1..=30 {
         let outcome = run_nightly(day, root.path(), previous_dir.as_deref());
-        // What was seen stays known until it is mended, whether a seed shows it or not.
+        // A finding stays open until its bug is fixed, even on nights when no seed triggers it.
         let observed_titles: BTreeSet<String> =
             outcome.findings.iter().filter(|entry| entry.runs > 0).map(Finding::title).collect();
         let present_titles: BTreeSet<String> = BUGS.iter().filter(|bug| bug.is_present(day)).map(Bug::title).collect();

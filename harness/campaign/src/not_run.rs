@@ -7,25 +7,25 @@ use crate::plan::BadConfig;
 use crate::shrink::ShrinkError;
 use crate::simulate::redis_kind::NoRedis;
 
-/// Why there is no run.
+/// An error that prevented a run of a sweep from being executed, shrunk or saved.
 #[derive(Debug, thiserror::Error)]
 pub enum SweepError {
-    /// There is no such plan.
+    /// The configuration does not produce a valid plan.
     #[error(transparent)]
     Plan(#[from] BadConfig),
-    /// There is no Redis.
+    /// The run could not be executed, for example because Redis is not available.
     #[error(transparent)]
     Redis(#[from] NoRedis),
-    /// It could not be shrunk.
+    /// The run could not be shrunk.
     #[error(transparent)]
     Shrink(#[from] ShrinkError),
-    /// Its files can't be written.
+    /// The run's files could not be written.
     #[error("cannot write {path}: {error}", path = .0.display(), error = .1)]
     Files(PathBuf, io::Error),
 }
 
 impl SweepError {
-    /// What is at `path` can't be written, for this reason.
+    /// Returns a function that wraps an I/O error from writing to `path`.
     pub fn write_error(path: &Path) -> impl FnOnce(io::Error) -> SweepError {
         let path = path.to_owned();
         |error| SweepError::Files(path, error)

@@ -1,6 +1,6 @@
-//! What a campaign came to: the file `results.json`, by the schema in `harness/schema/campaign-results.json`.
+//! The results of a campaign, as written to `results.json`. The schema is `harness/schema/campaign-results.json`.
 //!
-//! It is a function of the finished runs, and has nothing of the machine in it that they were done on.
+//! The results are computed from the completed runs and contain no information about the machine that executed them.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -22,147 +22,147 @@ pub use crate::compat::in_outcome::*;
 use crate::date;
 use crate::report::count;
 
-/// What `results.json` says that it is.
+/// The value of the `what` field, which identifies the file type of `results.json`.
 const FILE_TYPE: &str = "netsplit campaign results";
 
-/// The version of its schema.
+/// The schema version of `results.json`.
 pub const SCHEMA: u32 = 1;
 
-/// What a campaign came to.
+/// The results of a campaign.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// Says what the file is.
+    /// Identifies the file type. Always `netsplit campaign results`.
     pub what: String,
-    /// The version of the schema.
+    /// The schema version.
     pub schema: u32,
-    /// The campaign.
+    /// The campaign's configuration.
     pub campaign: Spec,
-    /// In a word: the worst of all below.
+    /// The overall verdict, which is the most severe result in any of the fields below.
     pub verdict: String,
-    /// The exit code that goes with it.
+    /// The process exit code for the verdict.
     pub exit_code: u8,
-    /// Why it is not green, each reason in a line.
+    /// The reasons why the campaign did not pass, one line each.
     pub reasons: Vec<String>,
-    /// All runs but the canary's.
+    /// Run counts for the whole campaign, excluding canary runs.
     pub runs: Tally,
-    /// The same, cell by cell.
+    /// Run counts for each cell.
     pub cells: Vec<CellOutcome>,
-    /// How the canary fared.
+    /// The result of the canary runs.
     pub canary: CanaryOutcome,
-    /// What two processes came to, for the runs that two did.
+    /// The result of the determinism check, which repeats some runs in a second process.
     pub again: DeterminismCheck,
-    /// What was found.
+    /// The bugs that the campaign found.
     pub findings: Vec<Finding>,
-    /// Runs that ended without a verdict, each kind of each system once.
+    /// Runs that ended without a verdict, grouped by system and kind of failure.
     pub unfinished: Vec<UnfinishedRuns>,
-    /// What the kept capsules came to.
+    /// The result of each regression test.
     pub regressions: Vec<Regression>,
-    /// What became of the findings that the project has accepted.
+    /// The status of each of the project's known issues.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub accepted: Vec<KnownIssueReport>,
-    /// The day on which it ended.
+    /// The date on which the campaign ended.
     #[serde(default)]
     pub date: String,
-    /// The commit that it tested, if its folder is in a repository of git's.
+    /// The commit that was tested, if the working directory is in a Git repository.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<String>,
-    /// What is new since an earlier campaign, if there is one.
+    /// The changes since an earlier campaign, if there is an earlier campaign.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since: Option<CampaignDiff>,
-    /// The last thirty campaigns in a line each, this one at the end.
+    /// Summaries of the last 30 campaigns, ending with this campaign.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nights: Vec<HistoryEntry>,
-    /// How many runs of the campaign are not there.
+    /// The number of planned runs that have no record.
     pub missing: u64,
-    /// The shards whose folders were not merged, as `2/3`.
+    /// The shards whose directories were not merged, such as `2/3`.
     pub missing_shards: Vec<String>,
-    /// What ended before its time, and where.
+    /// Describes each part of the campaign that ended early, and where it stopped.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub cut_short: Vec<String>,
 }
 
-/// A cell of a campaign.
+/// The results for one cell of a campaign.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct CellOutcome {
-    /// What was run.
+    /// The cell that was run.
     #[serde(flatten)]
     pub cell: Cell,
-    /// How its runs ended.
+    /// The cell's run counts, by outcome.
     pub runs: Tally,
-    /// The most that the share of broken runs can be, at 95 %, if none was broken.
+    /// The 95% upper confidence bound on the failure rate, if no run failed.
     pub bound: Option<f64>,
 }
 
-/// How the canary fared.
+/// The result of the canary runs, which check that the campaign still detects a known bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CanaryOutcome {
-    /// How many runs of it there were.
+    /// The number of canary runs.
     pub runs: u64,
-    /// In how many it showed.
+    /// The number of canary runs that detected the bug.
     pub shown: u64,
-    /// The fewest in which it must.
+    /// The minimum expected value of `shown`.
     pub least: u64,
-    /// The most in which it may.
+    /// The maximum expected value of `shown`.
     pub most: u64,
-    /// Whether it did.
+    /// Whether `shown` is in the expected range.
     pub alive: bool,
 }
 
 impl CanaryOutcome {
-    /// As a sentence.
+    /// Converts the counts to a [`Canary`], which can be displayed as a sentence.
     pub fn to_canary(&self) -> Canary {
         Canary { runs: self.runs, shown: self.shown }
     }
 }
 
-/// What two processes came to.
+/// The result of the determinism check, which repeats some runs in a second process and compares the digests.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeterminismCheck {
-    /// How many runs two processes did.
+    /// The number of runs that were repeated in a second process.
     pub runs: u64,
-    /// Those in which they differ, the first few.
+    /// The first few runs whose digests differed.
     pub differ: Vec<FirstRun>,
-    /// How many they are.
+    /// The total number of runs whose digests differed.
     pub differing: u64,
 }
 
-/// Runs that ended without a verdict.
+/// A group of runs of one system that ended without a verdict in the same way.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnfinishedRuns {
-    /// `hang`, `out-of-memory`, `abort` or `not-run`.
+    /// The kind of failure: `hang`, `out-of-memory`, `abort` or `not-run`.
     pub kind: String,
-    /// How many runs of the system.
+    /// The number of runs in the group.
     pub runs: u64,
-    /// The first of them.
+    /// The first run in the group.
     pub first: FirstRun,
-    /// What became of it.
+    /// The reason why the first run has no verdict.
     pub why: String,
-    /// The command that does the same run.
+    /// The command that reproduces the first run.
     pub command: String,
 }
 
-/// What a project knows before a campaign begins.
+/// The project's regression test results and known issues, which are available before a campaign's runs start.
 #[derive(Clone, Debug, Default)]
 pub struct KnownBugs {
-    /// What its kept capsules came to.
+    /// The result of each regression test.
     pub regressions: Vec<Regression>,
-    /// The findings that it has accepted for a while.
+    /// The known issues, which are findings that the project has temporarily accepted.
     pub accepted: Vec<KnownIssue>,
 }
 
-/// What is not there of a campaign.
+/// The parts of a campaign that are missing or incomplete.
 #[derive(Clone, Debug, Default)]
 pub struct Gaps {
-    /// Shards, as `2/3`.
+    /// The missing shards, such as `2/3`.
     pub shards: Vec<String>,
-    /// What ended before its time, and where.
+    /// Describes each part of the campaign that ended early, and where it stopped.
     pub cut_short: Vec<String>,
 }
 
-/// So many runs that differ are named.
+/// The maximum number of nondeterministic runs that the results list.
 const MAX_LISTED_MISMATCHES: usize = 10;
 
-/// What is counted over all runs.
+/// Totals accumulated over all runs in the journal.
 struct Totals {
     cells: BTreeMap<Cell, Tally>,
     canary: Canary,
@@ -172,7 +172,7 @@ struct Totals {
 }
 
 impl Outcome {
-    /// Of the finished runs in a file, with the findings that were gathered from them.
+    /// Computes the results from the journal file at `runs` and the findings collected from those runs.
     pub fn from_journal(
         spec: &Spec,
         runs: &Path,
@@ -198,7 +198,7 @@ impl Outcome {
         let Canary { runs, shown } = totals.canary;
         let canary =
             CanaryOutcome { runs, shown, least: min_detections, most: max_detections, alive: totals.canary.passed() };
-        // A budget that ends a campaign leaves nothing missing: that it does so is what it is for.
+        // A campaign with a time budget is expected to stop early, so its remaining runs do not count as missing.
         let planned_runs = spec.shard_runs().filter(|_| spec.budget_seconds.is_none());
         let mut outcome = Outcome {
             what: FILE_TYPE.into(),
@@ -231,7 +231,7 @@ impl Outcome {
         Ok(outcome)
     }
 
-    /// All but the canary's, of one system.
+    /// Returns the run counts for one system, excluding canary runs.
     pub fn tally_for_system(&self, system: &str) -> Tally {
         let mut tally = Tally::default();
         for cell in self.cells.iter().filter(|cell| cell.cell.system == system) {
@@ -240,7 +240,7 @@ impl Outcome {
         tally
     }
 
-    /// The systems, in the order of the campaign, each once.
+    /// Returns the distinct system names, in campaign order.
     pub fn systems(&self) -> Vec<&str> {
         let mut systems: Vec<&str> = Vec::new();
         for cell in &self.cells {
@@ -251,20 +251,20 @@ impl Outcome {
         systems
     }
 
-    /// The accepted finding that this one is, unless it is accepted no more.
+    /// Returns the known issue that matches `finding`, or `None` if no known issue currently covers it.
     pub fn known_issue_for(&self, finding: &Finding) -> Option<&KnownIssueReport> {
         self.accepted
             .iter()
             .find(|known_issue| known_issue.state == KnownIssueState::Known && known_issue.accepted.matches(finding))
     }
 
-    /// The findings that a campaign fails by.
+    /// Returns the findings that are not known issues. These findings fail the campaign.
     pub fn new_findings(&self) -> impl Iterator<Item = &Finding> {
         self.findings.iter().filter(|finding| self.known_issue_for(finding).is_none())
     }
 
-    /// The verdict, what it leaves out, and if it is not that of the whole campaign, of which part: `valid except for 1 known issue,
-    /// shard 3/8`.
+    /// Formats the verdict, with the number of known issues and the shard where they apply. For example:
+    /// `valid except for 1 known issue, shard 3/8`.
     pub fn describe(&self) -> String {
         let known_issues = self.accepted.iter().filter(|issue| issue.state == KnownIssueState::Known).count();
         let verdict = super::verdict::label(&self.verdict);
@@ -277,20 +277,20 @@ impl Outcome {
         if shard.is_partial() { format!("{text}, shard {shard}") } else { text }
     }
 
-    /// The kept capsules of which something is to be said that is no reason to fail, by what became of them.
+    /// Returns an informational message for each regression test that has the given status.
     pub fn regression_messages(&self, status: RegressionStatus) -> impl Iterator<Item = String> {
         let matching = self.regressions.iter().filter(move |regression| regression.kept == status);
         matching.map(|regression| format!("regression test {}: {}", regression.file, regression.why))
     }
 
-    /// What is to be said of kept capsules since they say nothing of the present state.
+    /// Returns a warning for each regression test that was skipped or did not reach the conditions of its bug.
     pub fn warnings(&self) -> impl Iterator<Item = String> {
         [RegressionStatus::Unreached, RegressionStatus::Skipped]
             .into_iter()
             .flat_map(|status| self.regression_messages(status))
     }
 
-    /// As the text of `results.json`.
+    /// Serializes the results as the contents of `results.json`.
     pub fn to_json(&self) -> String {
         crate::untrusted::pretty_json(self)
     }

@@ -1,4 +1,4 @@
-//! Several workers, each lent to one run at a time.
+//! A pool of worker processes. Each worker executes one run at a time.
 
 use std::path::Path;
 use std::sync::Mutex;
@@ -11,10 +11,10 @@ use super::tasks::Task;
 use super::worker::{Worker, WorkerError};
 use crate::judge::signature::Signature;
 
-/// So many runs are done in one process: what a leak of memory or of handles would add up to ends with it.
+/// The maximum number of runs per worker process. Replacing workers keeps memory and handle leaks from accumulating.
 const MAX_RUNS_PER_WORKER: usize = 200;
 
-/// Workers that wait, and how many runs each has done.
+/// A pool of idle workers, each stored with the number of runs that it has executed.
 pub struct Pool<'a> {
     idle_workers: Mutex<Vec<(Worker, usize)>>,
     limits: Limits,
@@ -22,13 +22,14 @@ pub struct Pool<'a> {
 }
 
 impl Pool<'_> {
-    /// No worker yet: they are started when they are needed. Once `should_stop` says so, what is under way is given up,
-    /// and nothing is begun.
+    /// Creates an empty pool. Workers are started on demand. Once `should_stop` returns `true`, requests in progress
+    /// are abandoned and no new request starts.
     pub fn new(limits: Limits, should_stop: &(dyn Fn() -> bool + Sync)) -> Pool<'_> {
         Pool { idle_workers: Mutex::default(), limits, should_stop }
     }
 
-    /// Does a run, and if it has to be run again, does it in another process too; `None` if it was stopped.
+    /// Executes a run, and repeats it in a new process if the task includes a determinism check. Returns `None` if the
+    /// pool was stopped.
     pub fn execute(&self, task: &Task) -> Option<RunRecord> {
         let ended = match self.run(task, false)? {
             RunOutcome::Judged(summary) if task.again => match self.run(task, true)? {
@@ -41,12 +42,12 @@ impl Pool<'_> {
         Some(RunRecord { number: task.number, canary: task.cell.is_none(), cell, seed, ended })
     }
 
-    /// Replays a kept capsule, with so many runs at a time.
+    /// Replays a regression test, executing up to `jobs` runs in parallel.
     pub fn replay(&self, file: &Path, jobs: usize) -> Regression {
         self.send_replay(file, &Request::Replay(file.to_owned(), jobs))
     }
 
-    /// The same of a capsule that shows `signature`.
+    /// Like [`Self::replay`], but looks for the bug identified by `signature`.
     pub fn replay_for(&self, file: &Path, signature: &Signature, jobs: usize) -> Regression {
         self.send_replay(file, &Request::ReplayFor(file.to_owned(), signature.clone(), jobs))
     }
@@ -80,7 +81,10 @@ impl Pool<'_> {
         Some(ended)
     }
 
-    /// Asks a worker: one that waits if there is one, and goes on waiting; or one that is new, and ends with its answer.
+    /// Sends a request to a worker and waits for the response.
+    ///
+    /// If `fresh_worker` is `true`, a new worker handles the request and then exits. Otherwise an idle worker is used
+    /// if there is one, and the worker returns to the pool afterward.
     pub fn send(&self, request: &Request, fresh_worker: bool) -> Result<Reply, WorkerError> {
         if (self.should_stop)() {
             return Err(WorkerError::Stopped);

@@ -1,4 +1,7 @@
-//! What a campaign and its workers say to each other: one JSON value a line. Node code may print what it likes beside it.
+//! The protocol between a campaign and its worker processes.
+//!
+//! Each message is one line that holds a prefix and a JSON value. Other lines are ignored, so node code can print to
+//! the same stream.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -13,88 +16,90 @@ pub use crate::compat::in_protocol::*;
 use crate::judge::signature::Signature;
 use crate::shrink::Size;
 
-/// What a line of ours begins with.
+/// The prefix that marks a line as a protocol message.
 const LINE_PREFIX: &str = "netsplit campaign-worker: ";
 
-/// What a worker is asked for.
+/// A request from the campaign to a worker.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Request {
-    /// A run, of which the numbers are wanted.
+    /// Executes a run and returns its summary.
     Run(RunParams),
-    /// The canary's run of a seed.
+    /// Executes the canary run for a seed.
     Canary(u64),
-    /// The smallest run that shows what this one shows.
+    /// Shrinks a failing run to the smallest run that has the same finding.
     Shrink(ShrinkRequest),
-    /// What a kept capsule comes to, with so many runs at a time.
+    /// Replays a regression test, with the given number of parallel jobs.
     Replay(PathBuf, usize),
-    /// The same of a capsule that shows this.
+    /// Like `Replay`, but looks for the bug with the given signature.
     ReplayFor(PathBuf, Signature, usize),
 }
 
-/// A search for the smallest run.
+/// A request to shrink a failing run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ShrinkRequest {
-    /// The run that it begins with.
+    /// The failing run to start from.
     pub draw: RunParams,
-    /// Whether it begins with the same run without its faults.
+    /// Whether to remove all faults from the run before shrinking it.
     pub without_faults: bool,
-    /// What that shows.
+    /// The finding that the shrunk run must still reproduce.
     pub signature: Signature,
-    /// How many candidates it may ask about.
+    /// The maximum number of candidate plans to try.
     pub most: usize,
-    /// How long it may take, in milliseconds of real time; as long as it does, if that is not said.
+    /// The time limit in milliseconds of real time, or `None` for no limit.
     pub most_ms: Option<u64>,
-    /// Where its files go.
+    /// The directory to write the shrunk run's files to.
     pub folder: PathBuf,
-    /// The folder by the name that its report says: that within the campaign's, which may be moved.
+    /// The path of that directory as the report displays it. The path is relative to the campaign directory, which may
+    /// be moved.
     pub name: PathBuf,
 }
 
-/// What a worker answers.
+/// A response from a worker to the campaign.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Reply {
-    /// Not yet, but it goes on.
+    /// A heartbeat: the worker is still working on the request.
     Alive,
-    /// The numbers of a run.
+    /// The summary of a completed run.
     Ran(RunSummary),
-    /// Where a search ended.
+    /// The result of shrinking.
     Shrunk(ShrinkSummary),
-    /// What became of a kept capsule.
+    /// The result of a regression test.
     Kept(Regression),
-    /// It can't be done.
+    /// The request failed with this error message.
     Failed(String),
 }
 
-/// A search that ended; its files are written.
+/// The result of shrinking. The shrunk run's files have already been written.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShrinkSummary {
-    /// The families of the faults that are left.
+    /// The families of the faults that remain after shrinking.
     pub families: BTreeSet<String>,
-    /// What the first operation asks that can't be explained, if there is one: `read`.
+    /// The function of the first operation that the checker cannot explain, such as `read`, if there is such an
+    /// operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub culprit: Option<String>,
-    /// The sizes before and after.
+    /// The size of the plan before and after shrinking.
     pub sizes: (PlanSize, PlanSize),
-    /// Whether it is known that nothing more can be left out.
+    /// Whether the shrinker confirmed that nothing more can be removed.
     pub is_minimal: bool,
-    /// The evidence in one line.
+    /// A one-line summary of the evidence.
     pub summary: String,
-    /// The evidence, step by step.
+    /// A step-by-step explanation of the evidence.
     pub steps: Vec<String>,
 }
 
-/// How large a plan is.
+/// The size of a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlanSize {
-    /// Faults.
+    /// The number of faults.
     pub faults: usize,
-    /// Operations of the clients.
+    /// The number of client operations.
     pub operations: usize,
-    /// Nodes.
+    /// The number of nodes.
     pub nodes: usize,
-    /// Length of the main phase, in milliseconds.
+    /// The length of the main phase, in milliseconds.
     pub length_ms: u64,
 }
 
@@ -109,18 +114,21 @@ impl From<Size> for PlanSize {
     }
 }
 
-/// As a line, which begins on a line of its own whatever was printed before.
+/// Encodes a message as a protocol line. The leading newline ends any partial line that was printed earlier.
 pub(super) fn encode_line(message: &impl Serialize) -> String {
     format!("\n{LINE_PREFIX}{}\n", serde_json::to_string(message).expect("our types have a JSON form"))
 }
 
-/// The reply in a line, if it is one of ours. Whoever waits for one that was cut off, or is of another version, must hear of it.
+/// Parses a response, or returns `None` if the line is not a protocol message.
+///
+/// A truncated response, or a response from another version, becomes [`Reply::Failed`] so that the caller does not wait
+/// forever.
 pub(super) fn parse_reply(line: &str) -> Option<Reply> {
     let reply = serde_json::from_str(line.trim_end().strip_prefix(LINE_PREFIX)?);
     Some(reply.unwrap_or_else(|error| Reply::Failed(format!("cannot parse the response of a worker process: {error}"))))
 }
 
-/// The request in a line, if it is one of ours.
+/// Parses a request, or returns `None` if the line is not a valid request.
 pub(super) fn parse_request(line: &str) -> Option<Request> {
     serde_json::from_str(line.trim_end().strip_prefix(LINE_PREFIX)?).ok()
 }

@@ -1,5 +1,6 @@
-//! What is kept of a run: one line of `runs.jsonl`. A run that breaks nothing is its numbers, and all of it can be made again
-//! from its seed.
+//! The record of one run, stored as a line of `runs.jsonl`.
+//!
+//! Only a summary is stored for a passing run, because the full run can be reproduced from its seed.
 
 use std::collections::BTreeSet;
 
@@ -14,54 +15,54 @@ use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 
-/// A line of `runs.jsonl`.
+/// The record of one run, stored as a line of `runs.jsonl`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunRecord {
-    /// The number of the run.
+    /// The index of the run in the campaign.
     pub number: u64,
-    /// Whether it is one of the canary's.
+    /// Whether this is a canary run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub canary: bool,
-    /// What was run.
+    /// The cell that the run belongs to.
     #[serde(flatten)]
     pub cell: Cell,
-    /// The seed.
+    /// The run's seed.
     pub seed: u64,
-    /// How it ended.
+    /// How the run ended.
     #[serde(flatten)]
     pub ended: RunOutcome,
 }
 
-/// How a run ended.
+/// The outcome of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "ended", rename_all = "kebab-case")]
 pub enum RunOutcome {
-    /// With verdicts.
+    /// The run completed and was checked.
     Judged(RunSummary),
-    /// Without: it had not ended after the time that a run may take.
+    /// The run exceeded its time limit and has no verdict.
     Hung {
-        /// That time, in real seconds.
+        /// The time limit, in seconds of real time.
         seconds: u64,
     },
-    /// Without: its process took more memory than a run may.
+    /// The run exceeded its memory limit and has no verdict.
     OutOfMemory {
-        /// What a run may take, in MiB.
+        /// The memory limit, in MiB.
         memory_mib: u64,
     },
-    /// Without: its process ended by itself.
+    /// The worker process exited unexpectedly, so the run has no verdict.
     Aborted {
-        /// How: its status, and the last of what it said.
+        /// The exit status of the process and the end of its output.
         how: String,
     },
-    /// It could not be begun.
+    /// The run could not be started.
     NotRun {
-        /// Why.
+        /// The error message.
         why: String,
     },
 }
 
 impl RunOutcome {
-    /// Without a verdict, as a person calls it: `hang`.
+    /// Returns the user-facing name of the failure, such as `hang`, or `None` if the run has a verdict.
     pub fn failure_kind(&self) -> Option<&'static str> {
         match self {
             RunOutcome::Judged(_) => None,
@@ -73,7 +74,7 @@ impl RunOutcome {
     }
 }
 
-/// Why there is no verdict, in a sentence.
+/// Formats the verdict, or the reason why there is no verdict.
 impl std::fmt::Display for RunOutcome {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
@@ -90,65 +91,67 @@ impl std::fmt::Display for RunOutcome {
     }
 }
 
-/// What a run with verdicts left behind.
+/// The summary of a run that completed and was checked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunSummary {
-    /// The worst of its verdicts.
+    /// The most severe of the run's verdicts.
     pub overall: Overall,
-    /// Of its history and its record of messages.
+    /// The hash of the run's history and network traffic.
     pub digest: String,
-    /// How many operations its clients invoked.
+    /// The number of operations that clients invoked.
     pub operations: u64,
-    /// How many of them were answered.
+    /// The number of operations that completed with `ok`.
     pub answered: u64,
-    /// How many messages crossed the network.
+    /// The number of messages sent over the network.
     pub messages: u64,
-    /// Simulated time from start to end.
+    /// The simulated duration of the run, in milliseconds.
     pub simulated_ms: u64,
-    /// How many faults were planned.
+    /// The number of planned faults.
     pub faults: u64,
-    /// How many of them hit something.
+    /// The number of faults that had an effect.
     pub effective: u64,
-    /// What was found, each once: checker and anomaly.
+    /// The run's findings, with one entry per checker and anomaly.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub found: Vec<RunFinding>,
-    /// The families of its faults, if anything was found.
+    /// The families of the run's faults. Empty if the run has no findings.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub families: BTreeSet<String>,
-    /// The digest that another process came to, if one was asked.
+    /// The digest from repeating the run in a second process, if the run was repeated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub again: Option<String>,
 }
 
-/// A finding of one run; its system is the run's.
+/// A finding of a single run. The enclosing record names the system.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct RunFinding {
-    /// The checker.
+    /// The checker that reported the finding.
     pub checker: String,
-    /// The anomaly.
+    /// The name of the anomaly.
     pub anomaly: String,
-    /// Whether the same run shows it without any fault, too.
+    /// Whether the finding also occurs when the run's faults are removed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub without_faults: bool,
-    /// What the first operation asked that can't be explained, if there is one: `read`.
+    /// The function of the first operation that the checker cannot explain, such as `read`, if there is such an
+    /// operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub culprit: Option<String>,
 }
 
 impl RunFinding {
-    /// With the system that it was seen in.
+    /// Returns the signature of this finding in `system`.
     pub fn signature(&self, system: &str) -> Signature {
         Signature { system: system.into(), checker: self.checker.clone(), anomaly: self.anomaly.clone() }
     }
 }
 
 impl RunRecord {
-    /// Whether it shows something of a system under test.
+    /// Returns `true` if the run found a bug in a system under test. Canary runs do not count.
     pub fn has_finding(&self) -> bool {
         !self.canary && matches!(&self.ended, RunOutcome::Judged(summary) if !summary.found.is_empty())
     }
 
-    /// A name in it that nothing here has: what an untrusted file holds is printed in terminals and in Markdown.
+    /// Returns the first name in the record that contains unexpected characters. Records come from untrusted files, and
+    /// their names are printed to terminals and in Markdown.
     pub fn find_invalid_name(&self) -> Option<&str> {
         let RunOutcome::Judged(summary) = &self.ended else { return None };
         let found = summary.found.iter().flat_map(|found| [&found.checker, &found.anomaly]);
@@ -162,7 +165,7 @@ impl RunRecord {
 }
 
 impl RunSummary {
-    /// Those of a run.
+    /// Summarizes a completed run.
     pub fn from_trial(trial: &Trial) -> RunSummary {
         let Trial { case, results, .. } = trial;
         let overall = &results.stats.overall;
@@ -190,13 +193,13 @@ impl RunSummary {
         }
     }
 
-    /// Whether two processes came to different runs of the plan.
+    /// Returns `true` if repeating the run in a second process produced a different digest.
     pub fn has_digest_mismatch(&self) -> bool {
         self.again.as_ref().is_some_and(|rerun_digest| *rerun_digest != self.digest)
     }
 }
 
-/// What the first operation asked that the evidence of a finding can't explain.
+/// Returns the function (such as `read`) of the first operation that the finding's evidence cannot explain.
 pub(super) fn culprit_function(trial: &Trial, signature: &Signature) -> Option<String> {
     let culprit_index = trial.results.evidence_of(signature)?.culprit?;
     let operations = trial.recording.history.operations().unwrap_or_default();
@@ -206,7 +209,7 @@ pub(super) fn culprit_function(trial: &Trial, signature: &Signature) -> Option<S
         .map(|operation| operation.invocation.f.to_string())
 }
 
-/// The same run without its faults; `None` if it has none.
+/// Returns a copy of `case` with its faults removed, or `None` if it has no faults.
 pub(super) fn without_faults(case: &Case) -> Option<Case> {
     let mut plan = case.plan.clone();
     if fault_families(&plan).is_empty() {
@@ -217,7 +220,7 @@ pub(super) fn without_faults(case: &Case) -> Option<Case> {
     case.with_plan(plan).ok()
 }
 
-/// The families of the faults that a plan has, whatever it was drawn for.
+/// Returns the families of the faults that the plan actually contains, regardless of which nemesis generated it.
 pub fn fault_families(plan: &Plan) -> BTreeSet<String> {
     let scheduled_families = plan.schedule.iter().map(|step| step.fault.family());
     scheduled_families.chain((!plan.dead.is_empty()).then_some("crash")).map(str::to_owned).collect()

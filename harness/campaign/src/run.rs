@@ -1,4 +1,4 @@
-//! A campaign from its first run to its outcome.
+//! Runs a campaign from start to finish.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -41,44 +41,44 @@ use crate::jobs::Jobs;
 /// ```
 #[derive(Clone, Debug)]
 pub struct Campaign {
-    /// What is run.
+    /// Specifies the runs to execute.
     pub spec: Spec,
-    /// Where its files go.
+    /// The output directory.
     pub folder: PathBuf,
-    /// The folder of the kept capsules, which the first shard replays before anything else.
+    /// The directory of regression tests, which the first shard replays before its other runs.
     pub regressions: Option<PathBuf>,
-    /// The findings that the project has accepted for a while.
+    /// The known issues, which are findings that the project has temporarily accepted.
     pub accepted: Vec<KnownIssue>,
-    /// Whether it goes on with what is in its folder.
+    /// Whether to resume from the runs that are already in the output directory.
     pub resume: bool,
 }
 
-/// What happens in a campaign, as it happens.
+/// A progress event from a running campaign.
 #[derive(Clone, Copy, Debug)]
 pub enum Event<'a> {
-    /// Its folder is there; so many runs are done already.
+    /// The output directory is ready. Holds the number of runs that were already complete.
     Begins(u64),
-    /// So many kept capsules of this folder are about to be replayed.
+    /// Regression tests are about to be replayed. Holds their directory and their count.
     Replays(&'a Path, usize),
-    /// The kept capsule in this file was replayed.
+    /// The regression test in this file was replayed.
     Replayed(&'a Path, &'a Regression),
-    /// A run has ended, and is written.
+    /// A run finished and was written to the journal.
     Ran(&'a RunRecord),
-    /// This folder is no shard that can be merged, and why.
+    /// This directory cannot be merged as a shard, for the given reason.
     LeftOut(&'a Path, &'a str),
-    /// The run that showed this finding of an earlier campaign is about to be tried again.
+    /// The run that produced this finding in an earlier campaign is about to be retried.
     TriesAgain(&'a Finding),
-    /// So many findings are about to be shrunk.
+    /// This many findings are about to be shrunk.
     Shrinks(usize),
 }
 
-/// What became of a number.
+/// The result of processing one run number.
 enum TaskResult {
-    /// It is another shard's.
+    /// The run belongs to another shard.
     OtherShard,
-    /// It was run.
+    /// The run was executed.
     Completed(Box<RunRecord>),
-    /// The budget is spent, or it was stopped.
+    /// The time budget is exhausted, or the campaign was interrupted.
     Stopped,
 }
 
@@ -89,7 +89,8 @@ impl Campaign {
         self.run_since(None, jobs, on_event)
     }
 
-    /// The same, and says what is new since the campaign in the folder `since`; since the last one in the same place, if none is named.
+    /// Like [`Self::run`], but reports the changes since the campaign in the directory `since`. If `since` is `None`,
+    /// compares with the previous campaign in the same location.
     pub fn run_since(
         &self,
         since: Option<&Path>,
@@ -102,7 +103,7 @@ impl Campaign {
         let _lock = lock(dir)?;
         let progress = if self.resume { folder::resume(dir, spec)? } else { folder::begin(dir, spec)? };
         on_event(Event::Begins(progress.completed_runs));
-        // One machine replays the kept capsules: that of the first shard.
+        // Only the first shard replays the regression tests.
         let regressions = self.regressions.as_deref().filter(|_| spec.shard.index() == 1);
         let regressions = regressions
             .map(|regressions| run_regression_tests(regressions, spec, &clock, jobs, on_event))
@@ -134,7 +135,8 @@ fn run_regression_tests(
     Ok(files.iter().map(replay).collect())
 }
 
-/// What can't be run, and is of a service that this campaign does not test, is for the campaign that does.
+/// Marks a regression test as skipped if it cannot run and this campaign does not test its system. The campaign that
+/// tests the system is responsible for it.
 fn skip_if_unrelated(spec: &Spec, file: &Path, regression: Regression) -> Regression {
     match capsule::read_system_and_workload(file) {
         Some((system, _))
@@ -151,8 +153,8 @@ fn skip_if_unrelated(spec: &Spec, file: &Path, regression: Regression) -> Regres
     }
 }
 
-/// Does the runs that are missing, several at a time, each written when it and all before it have ended. What is returned says how far
-/// it came if it was stopped.
+/// Executes the remaining runs in parallel and writes them to the journal in order. Returns a progress message if the
+/// campaign was interrupted.
 fn execute_runs(
     spec: &Spec,
     OpenJournal { mut journal, completed_runs: mut done, next_run: next }: OpenJournal,
@@ -163,7 +165,7 @@ fn execute_runs(
 ) -> Result<Option<String>, CampaignError> {
     let should_stop = || (jobs.stop)() || clock.is_expired();
     let pool = Pool::new(spec.limits, &should_stop);
-    // Of what was there before it is not known whether anything was found.
+    // When resuming, assume that the earlier runs may have had findings.
     let has_findings = AtomicBool::new(done > 0);
     let (mut is_stopped, mut write_error) = (false, None);
     jobs.for_each_ordered(
@@ -179,8 +181,7 @@ fn execute_runs(
             match result {
                 TaskResult::OtherShard => {}
                 TaskResult::Stopped => is_stopped = true,
-                // What ended after the budget did is not written: no run before it is left out.
-                // Nor is what ended after a run that could not be written.
+                // Discard results that follow a stopped run or a failed write, so that the journal has no gaps.
                 TaskResult::Completed(_) if is_stopped || write_error.is_some() => {}
                 TaskResult::Completed(record) => {
                     write_error = journal.add(&record).err();

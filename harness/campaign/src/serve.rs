@@ -1,4 +1,4 @@
-//! The process that runs are done in, seen from inside.
+//! The worker side of a campaign: the process that executes the runs.
 
 use std::io::{self, Write};
 use std::sync::mpsc;
@@ -26,10 +26,10 @@ pub fn serve_if_worker(registry: &Registry) {
     }
 }
 
-/// Answers requests until there are no more; then the process ends, whatever is under way.
+/// Serves requests until standard input closes, then exits even if a run is in progress.
 pub fn serve(registry: &Registry) -> ! {
-    // An interrupt reaches every process of a terminal; this one ends when its parent is done with it. Without a handler the run
-    // under way is lost, and the parent says so.
+    // Ctrl-C reaches every process in the terminal, but a worker should exit only when its parent is done with it. If
+    // the handler cannot be installed, the current run is lost and the parent reports that.
     drop(ctrlc::set_handler(|| ()));
     ignore_sigterm();
     let (sender, requests) = mpsc::channel();
@@ -42,7 +42,7 @@ pub fn serve(registry: &Registry) -> ! {
                 break;
             }
         }
-        // Whoever asked is gone, perhaps in the middle of a run that never ends.
+        // The parent is gone. Exit from this thread, because the main thread may be in a run that never ends.
         std::process::exit(0);
     });
     for request in requests {
@@ -65,12 +65,12 @@ pub fn serve(registry: &Registry) -> ! {
     std::process::exit(0);
 }
 
-/// A CI that cancels a job tells every process of it to terminate.
+/// Ignores `SIGTERM`, which CI systems send to every process of a canceled job.
 fn ignore_sigterm() {
     #[cfg(unix)]
     if let Ok(runtime) = tokio::runtime::Builder::new_current_thread().enable_io().build() {
         let _guard = runtime.enter();
-        // What is listened for once ends this process no more.
+        // Registering a listener disables the signal's default action for the rest of the process.
         drop(tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate()));
     }
 }
@@ -84,7 +84,7 @@ fn send_reply(reply: &Reply) {
 }
 
 fn generate_case(draw: &RunParams, registry: &Registry) -> Result<Case, String> {
-    // Whoever started this process has chosen what it runs.
+    // The parent process chose these programs, so they are allowed to run.
     draw.cluster.iter().for_each(ProgramCluster::allow);
     draw.case(registry).map_err(|error| error.to_string())
 }
@@ -93,8 +93,10 @@ fn run_case(case: Case) -> Result<Trial, String> {
     Trial::run(case).map_err(|error| error.to_string())
 }
 
-/// The numbers of a run. What it found is looked for in the same run without faults, too: what needs none is another bug than one that
-/// does, and faults would hide it.
+/// Executes a run and returns its summary.
+///
+/// A run with findings is repeated without faults. A bug that needs no fault is distinct from a bug that needs one, and
+/// the faults would hide that distinction.
 fn run_and_summarize(case: Case) -> Result<Reply, String> {
     let trial = run_case(case)?;
     let mut summary = RunSummary::from_trial(&trial);
@@ -153,7 +155,8 @@ fn now() -> Instant {
     Instant::now()
 }
 
-/// A line to the campaign has room for so much: what an answer of the system holds may be megabytes, and its run's files have all of it.
+/// Limits that keep a response within one protocol line. A response from the system under test can be megabytes long,
+/// and the run's files contain the full text.
 const MAX_STEPS: usize = 100;
 const MAX_TEXT_CHARS: usize = 1000;
 

@@ -1,4 +1,4 @@
-//! Shards: which part of a campaign one of several machines does. The parts are disjoint, and together they are all of it.
+//! Splits a campaign into shards so that several machines can share it. Every run belongs to exactly one shard.
 
 use std::fmt;
 use std::str::FromStr;
@@ -7,21 +7,22 @@ use std::str::FromStr;
 pub use crate::compat::in_shard::*;
 use serde::{Deserialize, Serialize};
 
-/// The most machines that can share a campaign.
+/// The maximum number of shards.
 const MAX_SHARDS: u64 = 10_000;
 
-/// The variables of GitLab: the number of a job, how many there are, and what the first one's is.
+/// GitLab's environment variables for the job index and the job count, and the index of the first job.
 const GITLAB_VARS: (&str, &str, u64) = ("CI_NODE_INDEX", "CI_NODE_TOTAL", 1);
 
-/// The name of the present job if it is one of a `parallel: matrix` of GitLab's. GitLab numbers these as it does the parts of
-/// `parallel: 5`, but each has other variables and is to do all of its work. Only the name tells them apart: `test: [a, b]`
-/// and `test 1/5`.
+/// Returns the name of the current job if it belongs to a GitLab `parallel: matrix`.
+///
+/// GitLab numbers matrix jobs in the same way as `parallel: 5` jobs, but each matrix job has its own variables and must
+/// run the whole campaign. Only the job name distinguishes them: `test: [a, b]` versus `test 1/5`.
 pub fn gitlab_matrix_job(get_env: impl Fn(&str) -> Option<String>) -> Option<String> {
     let (index, total, name) = (get_env(GITLAB_VARS.0)?, get_env(GITLAB_VARS.1)?, get_env("CI_JOB_NAME")?);
     (!name.ends_with(&format!(" {}/{}", index.trim(), total.trim()))).then_some(name)
 }
 
-/// One of several parts, counted from 1.
+/// One shard of a campaign. Shards are numbered from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Shard {
@@ -29,14 +30,14 @@ pub struct Shard {
     of: u64,
 }
 
-/// All of it.
+/// The default is a single shard that covers the whole campaign.
 impl Default for Shard {
     fn default() -> Shard {
         Shard { part: 1, of: 1 }
     }
 }
 
-/// `3/8`
+/// Formats the shard as, for example, `3/8`.
 impl fmt::Display for Shard {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/{}", self.part, self.of)
@@ -70,7 +71,8 @@ impl FromStr for Shard {
 }
 
 impl Shard {
-    /// The `index` of `count`, counted from 1.
+    /// Creates shard number `index` out of `count` shards. Numbering starts at 1. Fails if either number is out of
+    /// range.
     pub fn new(index: u64, count: u64) -> Result<Shard, String> {
         if count > MAX_SHARDS {
             return Err(format!("too many shards: {count} (the maximum is {MAX_SHARDS})"));
@@ -81,30 +83,33 @@ impl Shard {
         Ok(Shard { part: index, of: count })
     }
 
-    /// Which one it is, from 1.
+    /// Returns the shard's number, starting at 1.
     pub fn index(self) -> u64 {
         self.part
     }
 
-    /// How many there are.
+    /// Returns the total number of shards.
     pub fn count(self) -> u64 {
         self.of
     }
 
-    /// Whether it is not all of it.
+    /// Returns `true` if the campaign is split into more than one shard.
     pub fn is_partial(self) -> bool {
         self.of > 1
     }
 
-    /// Whether it does the piece of this number.
+    /// Returns `true` if work item `number` is assigned to this shard.
     pub fn owns(self, number: u64) -> bool {
         number % self.of == self.part - 1
     }
 
-    /// The shard that a scheduler's variables name, and which of them said so: Kubernetes' indexed jobs count from 0 and do
-    /// not say how many there are, GitLab's parallel jobs count from 1, those of Buildkite and `CircleCI` from 0, and a GitHub matrix passes
-    /// what its workflow says.
-    /// The jobs of a matrix of GitLab's are no shards.
+    /// Reads the shard from a CI scheduler's environment variables. Returns the shard and the name of the variable that
+    /// specified it.
+    ///
+    /// - Kubernetes indexed jobs count from 0 and do not provide the total.
+    /// - GitLab parallel jobs count from 1. GitLab matrix jobs are not shards.
+    /// - Buildkite and `CircleCI` jobs count from 0.
+    /// - A GitHub matrix passes the variables that its workflow defines.
     pub fn from_environment(get_env: impl Fn(&str) -> Option<String>) -> Result<Option<(Shard, &'static str)>, String> {
         const SCHEDULER_VARS: [(&str, &str, u64); 5] = [
             ("NETSPLIT_SHARD_INDEX", "NETSPLIT_SHARD_TOTAL", 0),
@@ -122,7 +127,7 @@ impl Shard {
         {
             let (Some(job_index), job_count) = (get_env(index_var), get_env(total_var)) else { continue };
             let Some(job_count) = job_count.or_else(|| get_env("NETSPLIT_SHARD_TOTAL")) else {
-                // GitLab sets the index only together with the total; of an indexed job the total has to be passed on.
+                // GitLab always sets both variables. For a Kubernetes indexed job, the user must pass the total.
                 return Err(format!(
                     "{index_var} is set, but {total_var} is not; set {total_var} to the number of shards, or pass --shard"
                 ));

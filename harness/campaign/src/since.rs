@@ -1,7 +1,9 @@
-//! What is new since an earlier campaign: what was not there then, what still is, and what is gone.
+//! Compares a campaign's findings with those of an earlier campaign, and classifies each finding as new, ongoing or
+//! fixed.
 //!
-//! A finding is known if the earlier campaign had one of its signature that needs no other faults. One that no seed of today shows may
-//! still be there: its smallest run is run again, with small shifts, and only what shows in none of them is gone.
+//! A finding is ongoing if the earlier campaign had a finding with the same signature and a subset of its fault
+//! families. An earlier finding can still exist even if no current seed triggers it. Its shrunk run is therefore
+//! replayed with small variations, and it counts as fixed only if no variation reproduces it.
 
 use std::path::{Component, Path, PathBuf};
 use std::time::SystemTime;
@@ -18,77 +20,78 @@ use super::{CampaignError, archives, commits};
 pub use crate::compat::in_since::*;
 use crate::untrusted;
 
-/// So many campaigns are remembered.
+/// The maximum number of campaigns kept in the history.
 const MAX_HISTORY_LEN: usize = 30;
 
-/// A finding over several campaigns.
+/// The status of one finding across campaigns.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FindingChange {
-    /// Its title.
+    /// The title of the finding.
     pub finding: String,
-    /// Since which day it is as it is: there, or for a new one that came back, gone. Not said for one that was never seen before.
+    /// The date on which an ongoing finding first appeared, or on which a reappearing finding was last fixed. `None`
+    /// for a finding that has never been seen before.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since: Option<String>,
-    /// Why it is not known what became of it.
+    /// The reason why the finding's status is unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
 }
 
-/// What is new since an earlier campaign.
+/// The changes in findings since an earlier campaign.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CampaignDiff {
-    /// The day of the earlier one.
+    /// The date of the earlier campaign.
     pub date: String,
-    /// The commit that it tested.
+    /// The commit that the earlier campaign tested.
     pub commit: Option<String>,
-    /// The version of netsplit that it ran.
+    /// The netsplit version that the earlier campaign used.
     pub netsplit: String,
-    /// What was not there.
+    /// Findings that the earlier campaign did not have.
     pub new: Vec<FindingChange>,
-    /// What was there and is.
+    /// Earlier findings that still occur.
     pub still: Vec<FindingChange>,
-    /// What was there and is not.
+    /// Earlier findings that no longer occur.
     pub gone: Vec<FindingChange>,
-    /// What was there, and nobody knows whether it is.
+    /// Earlier findings whose status could not be determined.
     pub unclear: Vec<FindingChange>,
-    /// What was there and is not known to be gone, with its files: what is unclear, and what was not tested this time. The next campaign
-    /// looks for it again.
+    /// Earlier findings that are not known to be fixed, with their files. These are the unclear findings and the
+    /// findings that this campaign did not test. The next campaign checks them again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub open: Vec<Finding>,
-    /// If something is new, the last commits since then, each with its subject.
+    /// The latest commits since the earlier campaign, with their subjects. Empty unless there are new findings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub commits: Vec<String>,
 }
 
-/// A campaign in one line.
+/// A one-line summary of a campaign, kept in the history of recent campaigns.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HistoryEntry {
-    /// Its day.
+    /// The date of the campaign.
     pub date: String,
-    /// The commit that it tested.
+    /// The commit that the campaign tested.
     pub commit: Option<String>,
-    /// What it came to.
+    /// The campaign's verdict.
     pub verdict: String,
-    /// Its runs.
+    /// The number of runs.
     pub runs: u64,
-    /// The time that they simulated, in milliseconds.
+    /// The total simulated time of the runs, in milliseconds.
     pub simulated_ms: u64,
-    /// How many findings there were.
+    /// The number of findings.
     pub findings: u64,
-    /// Those that were new.
+    /// The titles of the new findings.
     pub new: Vec<String>,
-    /// Those that were gone.
+    /// The titles of the fixed findings.
     pub gone: Vec<String>,
 }
 
-/// An earlier campaign, and where its files are.
+/// The results and the directory of an earlier campaign.
 pub struct EarlierCampaign {
     dir: PathBuf,
     outcome: Outcome,
 }
 
 impl EarlierCampaign {
-    /// The campaign in a folder, which may be a stranger's, or in its `results.json`.
+    /// Reads a campaign from its directory or from its `results.json`. The files are untrusted.
     pub(super) fn read(path: &Path) -> Result<EarlierCampaign, CampaignError> {
         let file = if path.is_dir() { path.join(RESULTS_FILE) } else { path.to_owned() };
         let outcome: Result<Outcome, _> = untrusted::read_json(&file);
@@ -107,7 +110,8 @@ impl EarlierCampaign {
         Ok(EarlierCampaign { dir, outcome })
     }
 
-    /// The last one in the same place: in this folder, or in one beside it that is named after the same campaign.
+    /// Finds the most recent earlier campaign, either in `dir` or in a sibling directory for a campaign of the same
+    /// name.
     pub(super) fn find_latest(dir: &Path, spec: &Spec) -> Option<EarlierCampaign> {
         let with_end_time = |path: PathBuf| {
             let with_end_time = path.join(RESULTS_FILE).metadata().and_then(|file| file.modified()).ok()?;
@@ -119,9 +123,10 @@ impl EarlierCampaign {
         candidates.iter().rev().find_map(|(_, path)| EarlierCampaign::read(path).ok())
     }
 
-    /// What is new since then, given what the present campaign found in `dir`. What shows in none of its runs, and
-    /// still does in the earlier one, is added with its files. `replay` does that run again, whose capsule is in a
-    /// file.
+    /// Compares the `findings` of the current campaign, whose directory is `dir`, with this earlier campaign.
+    ///
+    /// `replay` replays the capsule of each earlier finding that the current runs did not trigger. If the finding
+    /// reproduces, it is added to `findings` and its files are copied.
     pub(super) fn compare(
         &self,
         spec: &Spec,
@@ -182,12 +187,12 @@ impl EarlierCampaign {
         Ok(diff)
     }
 
-    /// What it found, and what was open then.
+    /// Returns this campaign's findings, followed by the unresolved findings that it inherited.
     fn findings_and_unresolved(&self) -> impl Iterator<Item = &Finding> {
         self.outcome.findings.iter().chain(self.outcome.since.iter().flat_map(|since| &since.open))
     }
 
-    /// Where the files of a finding are, if there are some; never outside of the campaign's folder.
+    /// Returns the directory of a finding's files, or `None` if it has no capsule or is outside the campaign directory.
     fn finding_dir(&self, finding: &Finding) -> Option<PathBuf> {
         let name = Path::new(finding.folder.as_ref()?);
         let is_inside = name.components().all(|part| matches!(part, Component::Normal(_)));
@@ -195,7 +200,7 @@ impl EarlierCampaign {
         (is_inside && dir.join("capsule.json").is_file()).then_some(dir)
     }
 
-    /// The day since which a finding of this campaign is there.
+    /// Returns the date on which a finding of this campaign first appeared.
     fn first_seen(&self, finding: &Finding) -> String {
         let title = finding.title();
         let mut changes = self.outcome.since.iter().flat_map(|since| since.still.iter().chain(&since.unclear));
@@ -203,14 +208,15 @@ impl EarlierCampaign {
         ongoing.and_then(|change| change.since.clone()).unwrap_or_else(|| self.outcome.date.clone())
     }
 
-    /// The last day on which a finding was gone that is there again.
+    /// Returns the most recent date on which a reappearing finding was reported as fixed.
     fn last_fixed_date(&self, finding: &Finding) -> Option<String> {
         let title = finding.title();
         self.outcome.nights.iter().rev().find(|entry| entry.gone.contains(&title)).map(|entry| entry.date.clone())
     }
 }
 
-/// The folders of other campaigns of the same name, if this one has the usual name of a folder: `nightly-17` beside `nightly-0`.
+/// Returns the sibling directories that hold unsharded campaigns of the same name, such as `nightly-17` next to
+/// `nightly-0`. Returns nothing unless `dir` has a default directory name.
 fn sibling_campaigns(dir: &Path, spec: &Spec) -> Vec<PathBuf> {
     let prefix = format!("{}-", spec.name);
     let has_default_name =
@@ -224,13 +230,13 @@ fn sibling_campaigns(dir: &Path, spec: &Spec) -> Vec<PathBuf> {
     siblings.filter(is_same_unsharded_campaign).collect()
 }
 
-/// Whether a campaign looks where a finding was.
+/// Returns `true` if the campaign tests the system and workload in which the finding occurred.
 fn is_tested(finding: &Finding, spec: &Spec) -> bool {
     let Cell { system, workload, .. } = &finding.first.cell;
     spec.cells.iter().any(|cell| cell.system == *system && cell.workload == *workload)
 }
 
-/// A finding of an earlier campaign with its files, if it has some, as one of that in `dir`.
+/// Carries an earlier finding over to the campaign in `dir`, and copies the finding's files if it has any.
 fn carry_over_finding(finding: &Finding, source_dir: Option<&Path>, dir: &Path) -> Result<Finding, CampaignError> {
     let Some(source_dir) = source_dir else { return Ok(Finding { folder: None, runs: 0, ..finding.clone() }) };
     let name = source_dir.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
@@ -239,8 +245,10 @@ fn carry_over_finding(finding: &Finding, source_dir: Option<&Path>, dir: &Path) 
     Ok(Finding { folder: Some(name), runs: 0, ..finding.clone() })
 }
 
-/// The place among the known ones of each finding; none of what is new. It is the one that needs the same faults; else one that needs
-/// some of them only, and that no other finding is for certain.
+/// Returns the index of the matching entry in `known` for each finding, or `None` for a new finding.
+///
+/// An exact match has the same signature and fault families. Failing that, an entry matches if it needs only a subset
+/// of the families and is not an exact match for another finding.
 fn match_findings(known: &[&Finding], findings: &[Finding]) -> Vec<Option<usize>> {
     let index = |predicate: &dyn Fn(usize, &Finding) -> bool| {
         known.iter().enumerate().position(|(index, known)| predicate(index, known))
@@ -258,7 +266,8 @@ fn match_findings(known: &[&Finding], findings: &[Finding]) -> Vec<Option<usize>
     findings.iter().zip(&exact_matches).map(|(finding, index)| index.or_else(|| subset_match(finding))).collect()
 }
 
-/// Whether a text has only what names, days and commits are made of: others end up in terminals and in Markdown.
+/// Returns `true` if `text` is short and has only the characters used in names, dates and commits. The text is printed
+/// to terminals and in Markdown.
 fn is_safe_text(text: &str) -> bool {
     text.len() < 1000 && text.chars().all(|c| c.is_ascii_alphanumeric() || "-_/.,+() ".contains(c))
 }
@@ -270,7 +279,7 @@ impl FindingChange {
 }
 
 impl Outcome {
-    /// Notes what is new since the `earlier` campaign, and this one in a line after it.
+    /// Stores the comparison with the `earlier` campaign, and appends this campaign to the history inherited from it.
     pub fn record_history(&mut self, since: Option<CampaignDiff>, earlier: Option<&EarlierCampaign>) {
         self.since = since;
         let mut history = earlier.map(|earlier| earlier.outcome.nights.clone()).unwrap_or_default();
@@ -290,7 +299,7 @@ impl Outcome {
         self.nights = history;
     }
 
-    /// All of it that a later campaign tells.
+    /// Returns every string in these results that a later campaign may print.
     fn reported_strings(&self) -> impl Iterator<Item = &str> {
         let open = self.since.iter().flat_map(|since| &since.open);
         let finding_strings = self.findings.iter().chain(open).flat_map(|finding| {

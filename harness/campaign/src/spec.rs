@@ -1,4 +1,4 @@
-//! What a campaign is made of, with every default filled in: the file `campaign.json` of its folder.
+//! A campaign's full configuration with all defaults applied, as stored in `campaign.json`.
 
 use std::fmt;
 use std::time::Duration;
@@ -18,57 +18,59 @@ pub use crate::compat::in_spec::*;
 use crate::plan::Config;
 use crate::registry::Registry;
 
-/// What `campaign.json` says that it is.
+/// The value of the `what` field, which identifies the file type of `campaign.json`.
 pub const FILE_TYPE: &str = "netsplit campaign";
 
-/// The versions that draw the same plans from a campaign's seeds as this one: it goes on with their campaigns, and merges them.
+/// The netsplit versions that generate the same plans from a seed as this version. Their campaigns can be resumed and
+/// merged.
 const COMPATIBLE_VERSIONS: [&str; 2] = ["0.1.0", env!("CARGO_PKG_VERSION")];
 
-/// What a single run may take of this machine.
+/// The resource limits for a single run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Limits {
-    /// Real seconds until a run counts as hung.
+    /// The seconds of real time after which a run counts as hung.
     pub seconds: u64,
-    /// Memory of its process, in MiB.
+    /// The memory limit of the worker process, in MiB.
     pub memory_mib: u64,
 }
 
-/// A campaign.
+/// The full configuration of a campaign.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Spec {
-    /// Says what the file is.
+    /// Identifies the file type. Always `netsplit campaign`.
     pub what: String,
-    /// The version of netsplit that began it: another one may draw other plans.
+    /// The netsplit version that started the campaign. Other versions may generate different plans.
     pub netsplit: String,
-    /// Its name.
+    /// The name of the campaign.
     pub name: String,
-    /// What is run for every seed.
+    /// The cells to run for every seed.
     pub cells: Vec<Cell>,
-    /// The cluster of programs that is its only system, if one is.
+    /// The cluster configuration, if the campaign tests real programs. The cluster is then the campaign's only system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster: Option<ProgramCluster>,
-    /// How large every run is.
+    /// The size of each run.
     pub size: RunSize,
-    /// The first seed.
+    /// The first seed to run.
     pub first_seed: u64,
-    /// How many seeds; without an end if a budget alone ends it.
+    /// The number of seeds, or `None` to continue until the time budget runs out.
     pub seeds: Option<u64>,
-    /// After so many real seconds no more runs are begun.
+    /// The seconds of real time after which no new run starts.
     pub budget_seconds: Option<u64>,
-    /// Which part of it this is.
+    /// The shard that this machine runs.
     pub shard: Shard,
-    /// How often the canary is run.
+    /// The number of canary runs.
     pub canary_runs: u64,
-    /// What a single run may take.
+    /// The resource limits for a single run.
     pub limits: Limits,
-    /// How many candidates are asked about to shrink a finding.
+    /// The maximum number of candidate plans to try when shrinking a finding.
     pub candidates: usize,
 }
 
 impl Spec {
-    /// What a person chose with every default filled in, and what is left out of it.
+    /// Builds the configuration from the user's options and the defaults. Also returns a message for each requested
+    /// combination that was skipped.
     pub fn from_options(
         options: CampaignOptions,
         shard: Shard,
@@ -88,7 +90,7 @@ impl Spec {
                 "the seed range {first}.. has no end; add an end, or a time limit such as --budget 30m"
             )));
         }
-        // Real programs take much longer.
+        // Runs of real programs are much slower, so they get a longer timeout and fewer shrink candidates.
         let (seconds, candidates) =
             if registry.deployment().settings().has_expensive_runs { (300, 200) } else { (60, 2000) };
         let length = options.time_limit.unwrap_or(Duration::from_secs(15));
@@ -121,41 +123,41 @@ impl Spec {
             let reason = selection.left_out.first().cloned().unwrap_or_default();
             return Err(unusable(&format_args!("no scenarios to run: {reason}")));
         };
-        // What is wrong with one plan is wrong with all: say it before anything starts.
+        // An error in one plan would affect every plan, so report it before the campaign starts.
         spec.run_params(cell, first).case(registry).map_err(|error| unusable(&error))?;
         Ok((spec, selection.left_out))
     }
 
-    /// Whether this version gives what the one that began it would have given.
+    /// Returns `true` if this netsplit version generates the same runs as the version that started the campaign.
     pub fn is_version_compatible(&self) -> bool {
         COMPATIBLE_VERSIONS.contains(&self.netsplit.as_str())
     }
 
-    /// Whether both are the same campaign, whichever version began it.
+    /// Returns `true` if both configurations are equal, ignoring the netsplit version.
     pub fn is_same_as(&self, other: &Spec) -> bool {
         let version = self.netsplit.clone();
         *self == Spec { netsplit: version, ..other.clone() }
     }
 
-    /// How many runs it has, over all shards; `None` if only its budget ends it.
+    /// Returns the number of runs across all shards, or `None` if only the time budget ends the campaign.
     pub fn total_runs(&self) -> Option<u64> {
         let cells = self.cells.len() as u64;
         self.seeds.map(|seeds| self.canary_runs.saturating_add(seeds.saturating_mul(cells)))
     }
 
-    /// The run of a cell with a seed.
+    /// Returns the parameters for running `cell` with `seed`.
     pub fn run_params(&self, cell: &Cell, seed: u64) -> RunParams {
         RunParams { cell: cell.clone(), size: self.size, seed, cluster: self.cluster.clone() }
     }
 
-    /// The seeds, for people: `0..50`, or `0..` without an end.
+    /// Formats the seed range as `0..50`, or as `0..` if it is unbounded.
     pub fn format_seeds(&self) -> String {
         let end = self.seeds.map(|seeds| self.first_seed.saturating_add(seeds).to_string());
         format!("{}..{}", self.first_seed, end.unwrap_or_default())
     }
 }
 
-/// A name that can be a folder's.
+/// Checks that a campaign name is usable as a directory name, and returns it.
 fn validate_name(name: &str) -> Result<String, CampaignError> {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     if !name.is_empty() && name.len() <= 64 && name.chars().all(is_allowed) {

@@ -1,10 +1,11 @@
-//! What campaigns reckon with: intervals of a share, of a count, and of a median wait.
+//! Statistics for campaigns: confidence intervals for a proportion, a count and a median time to detection.
 #[doc(hidden)]
 pub use crate::compat::in_statistics::*;
-/// The 95 % quantile of the normal distribution, on both sides.
+/// The z-score for a two-sided 95% confidence interval.
 const Z: f64 = 1.959_963_984_540_054;
 
-/// The 95 % interval of the share `hits / all` (Wilson 1927), which is sound near 0 and 1 too; `None` of nothing.
+/// Returns the 95% Wilson score interval (Wilson 1927) for the proportion `hits / all`, or `None` if `trials` is zero.
+/// The interval is also reliable near 0 and 1.
 pub fn wilson_interval(hits: u64, trials: u64) -> Option<(f64, f64)> {
     let (hits, trials) = (to_f64(hits), Some(trials).filter(|trials| *trials > 0).map(to_f64)?);
     let proportion = hits / trials;
@@ -15,22 +16,26 @@ pub fn wilson_interval(hits: u64, trials: u64) -> Option<(f64, f64)> {
     Some((lower.max(0.0), upper.min(1.0)))
 }
 
-/// The most that the share of something can be, at 95 %, which happened in none of `trials` trials: the rule of three
-/// (Hanley & Lippman-Hand, JAMA 1983); 1 if there are too few trials to say anything.
+/// Returns the 95% upper confidence bound on the probability of an event that occurred in none of `trials` trials.
+///
+/// Uses the rule of three (Hanley & Lippman-Hand, JAMA 1983). Returns 1 if there are too few trials for a useful bound.
 pub fn rule_of_three(trials: u64) -> f64 {
     (3.0 / to_f64(trials.max(1))).min(1.0)
 }
 
-/// The fewest and the most of `trials` trials in which something of this `probability` happens, each of them missed
-/// with a chance of at most half of `alpha`: the exact tails of the binomial distribution.
+/// Returns the expected range of the number of hits in `trials` trials with hit probability `probability`.
+///
+/// The count falls outside each end of the range with a probability of at most `alarm / 2`. Uses the exact tails of the
+/// binomial distribution.
 pub fn binomial_interval(trials: u64, probability: f64, alpha: f64) -> (u64, u64) {
     let (tail, odds) = (alpha / 2.0, probability / (1.0 - probability));
-    // The chance of `hits`, from that of one less; its logarithm, since that of none is too small for a number of many trials.
+    // The probability of `hits` is computed from that of `hits - 1`. Logarithms are needed because the probability of
+    // zero hits underflows for many trials.
     let mut log_pmf = to_f64(trials) * (1.0 - probability).ln();
     let (mut previous_cdf, mut lower) = (0.0, None);
     for hits in 0..=trials {
         let cdf = previous_cdf + log_pmf.exp();
-        // That so many or fewer happen is too rare for all numbers before `lower`.
+        // The lower bound is the first count whose cumulative probability exceeds the tail.
         lower = lower.or((cdf > tail).then_some(hits));
         if 1.0 - cdf <= tail {
             return (lower.unwrap_or(hits), hits);
@@ -41,31 +46,34 @@ pub fn binomial_interval(trials: u64, probability: f64, alpha: f64) -> (u64, u64
     (lower.unwrap_or(0), trials)
 }
 
-/// A count as a number to reckon with.
+/// Converts a count to `f64`, saturating at `u32::MAX`.
 fn to_f64(count: u64) -> f64 {
     f64::from(u32::try_from(count).unwrap_or(u32::MAX))
 }
 
-/// Its name in version 0.1.0.
+/// The name of [`TimeToDetection`] in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "renamed to `TimeToDetection`")]
 pub type Waits = TimeToDetection;
 
-/// How many trials it takes until something happens for the first time.
+/// The number of trials needed until the first hit, estimated from blocks of consecutive trials.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimeToDetection {
-    /// How many trials a block has.
+    /// The number of trials per block.
     pub block: u64,
-    /// How many blocks there are.
+    /// The number of blocks.
     pub blocks: u64,
-    /// Of the blocks' waits; `None` if it did not happen within half of the blocks.
+    /// The median position of the first hit in a block. `None` if fewer than half of the blocks had a hit.
     pub median: Option<u64>,
-    /// The 95 % interval of the median; `None` with fewer than six blocks, and an end of `None` is beyond a block.
+    /// The 95% confidence interval of the median, or `None` with fewer than six blocks. A bound of `None` exceeds the
+    /// block size.
     pub interval: Option<(Option<u64>, Option<u64>)>,
 }
 
-/// Cuts trials into about as many blocks as a block has trials, but at least six where there are as many trials, and
-/// looks at the first hit of each: its place, counted from 1. What does not fill a block is left out. The interval is that
-/// of order statistics, which assumes nothing of the waits but that the blocks are independent.
+/// Estimates the number of trials needed until the first hit.
+///
+/// Splits N trials into about √N blocks, but at least six if there are enough trials. Each block contributes the
+/// position of its first hit, counted from 1. Trials that do not fill a block are ignored. The interval uses order
+/// statistics, so it assumes only that the blocks are independent.
 pub fn time_to_detection(hits: &[bool]) -> TimeToDetection {
     let block = (hits.len() / hits.len().isqrt().max(6)).max(1);
     let mut first_hits: Vec<Option<u64>> =
@@ -77,8 +85,8 @@ pub fn time_to_detection(hits: &[bool]) -> TimeToDetection {
     TimeToDetection { block: block as u64, blocks: first_hits.len() as u64, median, interval }
 }
 
-/// The largest rank, from zero, so that the median lies below the value of that rank, or above its mirror image, with at
-/// most 5 %; `None` if there are too few values for any.
+/// Returns the zero-based rank of the lower bound of a median's 95% confidence interval. The upper bound has the same
+/// rank from the other end. Returns `None` if there are too few values.
 fn median_interval_rank(sample_size: usize) -> Option<usize> {
     let mut pmf = 0.5_f64.powi(i32::try_from(sample_size).unwrap_or(i32::MAX));
     let mut cdf = pmf;
@@ -100,7 +108,7 @@ mod tests {
 
     #[test]
     fn wilson_gives_the_published_intervals() {
-        // Newcombe 1998, table I: 81/263, 15/148, 0/20, 1/29
+        // The expected values are from Newcombe 1998, table I: 81/263, 15/148, 0/20 and 1/29.
         for (hits, trials, expected_low, expected_high) in
             [(81, 263, 0.2553, 0.3662), (15, 148, 0.0624, 0.1605), (0, 20, 0.0, 0.1611), (1, 29, 0.0061, 0.1718)]
         {
@@ -116,9 +124,9 @@ mod tests {
 
     #[test]
     fn a_binomial_count_stays_within_its_exact_tails() {
-        // Of 10 fair coins at 95 %: P(X <= 1) = 0.0107, P(X <= 2) = 0.0547.
+        // For 10 fair coins at 95% confidence: P(X <= 1) = 0.0107 and P(X <= 2) = 0.0547.
         assert_eq!(binomial_interval(10, 0.5, 0.05), (2, 8));
-        // (1 - 0.01)^100 = 0.366: none at all is nothing rare.
+        // (1 - 0.01)^100 = 0.366, so zero hits is not unusual.
         assert_eq!(binomial_interval(100, 0.01, 0.05).0, 0);
         // 0.99^1000 = 4.3e-5, and P(X <= 1) = 4.8e-4.
         assert_eq!(binomial_interval(1000, 0.01, 1e-4).0, 1);

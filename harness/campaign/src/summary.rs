@@ -1,4 +1,4 @@
-//! The outcome for people: as Markdown, for a file and a CI's page, and as a sheet for a terminal.
+//! Formats a campaign's results as Markdown, for `summary.md` and CI job pages, and as text for the terminal.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -21,11 +21,11 @@ use netsplit_report::table::Table;
 
 const WRITE_CANNOT_FAIL: &str = "writing to memory does not fail";
 
-/// So many findings are shown in full on one page.
+/// The maximum number of findings shown in full on one page.
 const MAX_DETAILED_FINDINGS: usize = 20;
 
-/// The longest evidence that is shown of a finding, in bytes: an issue of GitHub's has room for 65536 characters, and the page of a job
-/// for a mebibyte. The report has all of it.
+/// The maximum size of the evidence shown for a finding, in bytes. A GitHub issue is limited to 65,536 characters and a
+/// job summary to 1 MiB. The run's report has the full evidence.
 const MAX_EVIDENCE_BYTES: usize = 40_000;
 
 /// Explains the format of [`Finding::title`] to a reader who has not seen one before.
@@ -54,7 +54,7 @@ pub fn systems_table(outcome: &Outcome) -> Table {
     table
 }
 
-/// What the whole campaign did, in lines.
+/// Returns the lines that summarize the whole campaign.
 pub fn summary_lines(outcome: &Outcome) -> Vec<String> {
     let runs = &outcome.runs;
     let canary = Canary { runs: outcome.canary.runs, shown: outcome.canary.shown };
@@ -96,8 +96,8 @@ pub fn summary_lines(outcome: &Outcome) -> Vec<String> {
     lines
 }
 
-/// What is new since an earlier campaign, in lines: `new      1 since 2026-12-23, commit 1a2b3c4d5e6f, netsplit 0.2.0: …`. None if there
-/// is no earlier one.
+/// Returns the lines that list the changes since an earlier campaign, such as `new      1 since 2026-12-23, commit
+/// 1a2b3c4d5e6f, netsplit 0.2.0: …`. Returns no lines if there is no earlier campaign.
 pub fn change_lines(outcome: &Outcome) -> Vec<String> {
     let Some(since) = &outcome.since else { return Vec::new() };
     let commit =
@@ -126,12 +126,12 @@ fn describe_change(change: &FindingChange, date_prefix: &str) -> String {
     format!("{}{since}{why}", change.finding)
 }
 
-/// A commit as people write it.
+/// Abbreviates a commit hash to 12 characters.
 fn abbreviate_commit(commit: &str) -> &str {
     commits::parse_hash(commit).and_then(|commit| commit.get(..12)).unwrap_or(commit)
 }
 
-/// The last campaigns, the newest first.
+/// Returns a table of recent campaigns, newest first.
 fn history_table(outcome: &Outcome) -> Table {
     let mut table = Table::new(&["date", "commit", "verdict", "runs", "simulated time", "findings", "new", "fixed"]);
     for entry in outcome.nights.iter().rev() {
@@ -144,7 +144,7 @@ fn history_table(outcome: &Outcome) -> Table {
     table
 }
 
-/// The text of `summary.md`.
+/// Returns the contents of `summary.md`.
 pub fn markdown(outcome: &Outcome) -> String {
     let spec = &outcome.campaign;
     let mut text = format!(
@@ -188,7 +188,8 @@ pub fn markdown(outcome: &Outcome) -> String {
     text
 }
 
-/// Lines that begin with a name, as a list with an empty line after it; nothing of none.
+/// Formats lines as a Markdown list, with each line's first word in bold, followed by a blank line. Returns an empty
+/// string if there are no lines.
 fn markdown_list(lines: &[String]) -> String {
     let line = |line: &String| {
         let (name, description) = line.split_once(' ').unwrap_or((line, ""));
@@ -198,7 +199,7 @@ fn markdown_list(lines: &[String]) -> String {
     if text.is_empty() { text } else { text + "\n" }
 }
 
-/// What became of the findings that the project has accepted.
+/// Returns one status line for each known issue.
 pub fn known_issue_lines(outcome: &Outcome) -> impl Iterator<Item = String> {
     outcome.accepted.iter().map(|issue| {
         let status = match issue.state {
@@ -225,19 +226,19 @@ fn write_finding(finding: &Finding, outcome: &Outcome, text: &mut String) {
     text.push_str(&issue_body(finding, outcome));
 }
 
-/// The command that replays a finding, from the folder of the campaign.
+/// Returns the command that replays a finding from the campaign directory.
 pub(super) fn replay_command(finding: &Finding, dir: &str) -> String {
     Launcher::for_system(&finding.signature.system).replay_command(&Path::new(dir).join("capsule.json"))
 }
 
-/// The command that finds the commit that brought a finding, if it is new since one that is known.
+/// Returns the command that finds the commit that introduced a finding, if the finding is new since a known commit.
 pub fn bisect_command(finding: &Finding, dir: &Path, outcome: &Outcome) -> Option<String> {
     let since = outcome.since.as_ref().filter(|since| since.commit.is_some() && since.commit != outcome.commit)?;
     let is_new = since.new.iter().any(|change| change.finding == finding.title());
     is_new.then(|| Launcher::for_system(&finding.signature.system).command(&format!("bisect {}", dir.display())))
 }
 
-/// A finding as an issue's text: what, how often, why, and how to see it again.
+/// Formats a finding as the body of an issue: its frequency, its evidence and the commands that reproduce it.
 pub fn issue_body(finding: &Finding, outcome: &Outcome) -> String {
     let first = &finding.first;
     let mut text = match finding.runs {

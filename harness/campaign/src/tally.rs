@@ -1,4 +1,4 @@
-//! The numbers of many runs together.
+//! Counters that summarize many runs.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,43 +7,43 @@ use crate::judge::Overall;
 use crate::report::count;
 use crate::statistics::rule_of_three;
 
-/// How many runs ended how, and what they did.
+/// The number of runs with each outcome, and the totals of their activity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
-    /// Runs that kept every promise, and could have broken one.
+    /// Runs that passed and were capable of detecting a violation.
     pub valid: u64,
-    /// Runs whose pass means nothing.
+    /// Runs that passed but tested too little to detect a violation.
     pub vacuous: u64,
-    /// Runs in which a checker could not decide.
+    /// Runs in which a checker reached no conclusion.
     pub unknown: u64,
-    /// Runs after which a node did not come back.
+    /// Runs after which a node failed to recover.
     pub liveness: u64,
-    /// Runs that broke a promise.
+    /// Runs that violated a guarantee.
     pub invalid: u64,
-    /// Runs that did not end in time.
+    /// Runs that exceeded the time limit.
     pub hung: u64,
-    /// Runs that took too much memory.
+    /// Runs that exceeded the memory limit.
     pub out_of_memory: u64,
-    /// Runs whose process ended by itself.
+    /// Runs whose worker process exited unexpectedly.
     pub aborted: u64,
-    /// Runs that could not be begun.
+    /// Runs that could not be started.
     pub not_run: u64,
-    /// Operations that clients invoked.
+    /// The number of operations that clients invoked.
     pub operations: u64,
-    /// Operations that were answered.
+    /// The number of operations that completed with `ok`.
     pub answered: u64,
-    /// Messages that crossed the network.
+    /// The number of messages sent over the network.
     pub messages: u64,
-    /// Simulated time, in milliseconds.
+    /// The total simulated time, in milliseconds.
     pub simulated_ms: u64,
-    /// Faults that were planned.
+    /// The number of planned faults.
     pub faults: u64,
-    /// Faults that hit something.
+    /// The number of faults that had an effect.
     pub effective: u64,
 }
 
 impl Tally {
-    /// Counts a run.
+    /// Adds one run to the counters.
     pub fn add_run(&mut self, outcome: &RunOutcome) {
         match outcome {
             RunOutcome::Judged(summary) => self.add_checked_run(summary),
@@ -71,7 +71,7 @@ impl Tally {
         self.effective = self.effective.saturating_add(summary.effective);
     }
 
-    /// Takes another's counts in.
+    /// Adds the counters of `other` to this tally.
     pub fn add(&mut self, other: &Tally) {
         self.valid = self.valid.saturating_add(other.valid);
         self.vacuous = self.vacuous.saturating_add(other.vacuous);
@@ -90,32 +90,32 @@ impl Tally {
         self.effective = self.effective.saturating_add(other.effective);
     }
 
-    /// All runs.
+    /// Returns the total number of runs.
     pub fn runs(&self) -> u64 {
         self.valid + self.vacuous + self.unknown + self.liveness + self.invalid + self.without_verdict()
     }
 
-    /// Runs that show something that must not be.
+    /// Returns the number of runs that were invalid or failed to recover.
     pub fn failed_runs(&self) -> u64 {
         self.invalid + self.liveness
     }
 
-    /// Runs that ended without a verdict.
+    /// Returns the number of runs that ended without a verdict.
     pub fn without_verdict(&self) -> u64 {
         self.hung + self.out_of_memory + self.aborted + self.not_run
     }
 
-    /// Runs that say something of the promise: all that kept it and could have broken it, and all that broke it.
+    /// Returns the number of conclusive runs, which are the valid runs and the failed runs.
     pub fn conclusive_runs(&self) -> u64 {
         self.valid + self.failed_runs()
     }
 
-    /// Whether there were runs, and none of them says anything.
+    /// Returns `true` if there is at least one run but no conclusive run.
     pub fn is_vacuous(&self) -> bool {
         self.runs() > 0 && self.conclusive_runs() == 0
     }
 
-    /// The most, at 95 %, that the share of broken runs can be when none of those that say something is broken.
+    /// Returns the 95% upper confidence bound on the failure rate, or `None` if any run failed.
     pub fn failure_rate_bound(&self) -> Option<f64> {
         (self.failed_runs() == 0).then(|| rule_of_three(self.conclusive_runs()))
     }

@@ -1,4 +1,4 @@
-//! The runs of a campaign, each with a number: first the canary's, then, seed by seed, one of every cell.
+//! Numbers the runs of a campaign. The canary runs come first, followed by one run of every cell for each seed in turn.
 
 use netsplit_runtime::node::dice::labeled_rng;
 use rand::Rng;
@@ -6,24 +6,24 @@ use rand::Rng;
 use super::canary;
 use super::spec::{RunParams, Spec};
 
-/// One of so many runs of cells is run again in another process.
+/// One in this many runs is repeated in a second process to check determinism. Canary runs are never repeated.
 const RERUN_INTERVAL: u64 = 20;
 
-/// A run.
+/// One run of a campaign that has yet to be executed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Task {
-    /// Its number, from 0; the same on every shard.
+    /// The run's number, starting at 0. All shards use the same numbering.
     pub number: u64,
-    /// Its cell's place in the campaign; `None` for the canary.
+    /// The index of the run's cell in the campaign, or `None` for a canary run.
     pub cell: Option<usize>,
-    /// What is run.
+    /// The parameters that determine the run's plan.
     pub draw: RunParams,
-    /// Whether another process must run it too, and must see the same.
+    /// Whether to repeat the run in a second process and compare the digests.
     pub again: bool,
 }
 
 impl Spec {
-    /// The run of this number, if it is this shard's to do; `None` too if there is no such seed.
+    /// Returns the task for run `number`, or `None` if the run belongs to another shard or its seed is out of range.
     pub fn task(&self, number: u64) -> Option<Task> {
         let Some(index) = number.checked_sub(self.canary_runs) else {
             let params = canary::run_params(self.first_seed.checked_add(number)?);
@@ -32,7 +32,8 @@ impl Spec {
         let should_rerun = is_rerun(index);
         let cell_count = self.cells.len() as u64;
         let (round, cell) = (index / cell_count, index % cell_count);
-        // Every shard gets some of every cell, whatever divides whatever.
+        // Adding `round` rotates the cells across the shards, so every shard runs every cell even if the two counts
+        // share a divisor.
         if !self.shard.owns(round + cell) || self.seeds.is_some_and(|seeds| round >= seeds) {
             return None;
         }
@@ -41,7 +42,7 @@ impl Spec {
         Some(Task { number, cell: Some(cell), draw: params, again: should_rerun })
     }
 
-    /// How many runs are this shard's; `None` if only its budget ends it.
+    /// Returns the number of runs in this shard, or `None` if only the time budget ends the campaign.
     pub fn shard_runs(&self) -> Option<u64> {
         let shard_share =
             |item_count: u64, shard_index: u64| (item_count + self.shard.count() - shard_index) / self.shard.count();
@@ -51,7 +52,7 @@ impl Spec {
         }
         let cell_count = self.cells.len() as u64;
         let runs_in_round = |round: u64| {
-            // The shard has the cells that are congruent to its part less the round.
+            // The shard runs the cells for which `round + cell` equals its zero-based index modulo the shard count.
             let shard_count = self.shard.count();
             let first_cell = (self.shard.index() - 1 + shard_count - round % shard_count) % shard_count;
             if first_cell < cell_count { (cell_count - first_cell).div_ceil(shard_count) } else { 0 }
@@ -64,8 +65,11 @@ impl Spec {
     }
 }
 
-/// One of every twenty runs of cells, another place in each, so that no cell is always or never among them; the very first is
-/// one, so that no campaign is without. The canary's system is ours, and has nothing to tell about those under test.
+/// Returns `true` if the non-canary run at index `index` is repeated to check determinism.
+///
+/// One run in each block of 20 is chosen at a random offset, so that no cell is always or never chosen. The first run
+/// is always chosen, so every campaign has a check. Canary runs are excluded because they reveal nothing about the
+/// systems under test.
 fn is_rerun(index: u64) -> bool {
     let (block, index) = (index / RERUN_INTERVAL, index % RERUN_INTERVAL);
     index == if block == 0 { 0 } else { labeled_rng(block, "run again").random_range(0..RERUN_INTERVAL) }

@@ -1,9 +1,9 @@
-//! A campaign for the tests of its parts.
+//! A campaign configuration shared by the unit tests.
 
 use super::shard::Shard;
 use super::spec::{Cell, FILE_TYPE, Limits, RunSize, Spec};
 
-/// So many cells and seeds, and a canary of seven runs.
+/// Returns a configuration with the given numbers of cells and seeds, and seven canary runs.
 pub(crate) fn spec(cells: usize, seeds: u64) -> Spec {
     let cell =
         |number| Cell { system: "redis".into(), workload: "register".into(), nemesis: format!("nemesis-{number}") };

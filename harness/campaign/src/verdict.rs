@@ -1,6 +1,6 @@
-//! From what a campaign came to, to one word, one exit code, and why.
+//! Computes a campaign's verdict, exit code and failure reasons from its results.
 //!
-//! A single run that was empty or undecided is what many runs are for: a cell is vacuous when *no* run of it says anything.
+//! An occasional vacuous run is expected in a large batch. A cell is vacuous only if *none* of its runs is conclusive.
 
 use super::accepted::KnownIssueState;
 use super::outcome::Outcome;
@@ -30,7 +30,7 @@ pub(super) fn label(verdict: &str) -> &str {
     }
 }
 
-/// Fills in the verdict, the exit code and the reasons.
+/// Sets the verdict, the exit code and the reasons in `outcome`.
 pub(super) fn set_verdict(outcome: &mut Outcome) {
     let mut reasons = internal_errors(outcome);
     reasons.extend(violations(outcome));
@@ -40,9 +40,10 @@ pub(super) fn set_verdict(outcome: &mut Outcome) {
     outcome.reasons = reasons.into_iter().map(|(_, reason)| reason).collect();
 }
 
+/// An exit code and the message that explains it.
 type Reason = (u8, String);
 
-/// What keeps the campaign from telling anything that could be trusted.
+/// Returns the internal errors that make the campaign's results untrustworthy.
 fn internal_errors(outcome: &Outcome) -> Vec<Reason> {
     let mut reasons = Vec::new();
     let canary = &outcome.canary;
@@ -76,7 +77,7 @@ fn internal_errors(outcome: &Outcome) -> Vec<Reason> {
     reasons
 }
 
-/// What contradicts a promise.
+/// Returns a reason for each new finding and each failed regression test.
 fn violations(outcome: &Outcome) -> Vec<Reason> {
     let finding_reasons = outcome.new_findings().map(|finding| {
         let is_liveness_failure = finding.signature.checker == "recovery";
@@ -104,7 +105,7 @@ fn violations(outcome: &Outcome) -> Vec<Reason> {
         .collect()
 }
 
-/// What leaves a question open.
+/// Returns the reasons why the campaign is inconclusive.
 fn inconclusive_reasons(outcome: &Outcome) -> Vec<Reason> {
     let mut reasons = Vec::new();
     for cell in &outcome.cells {
@@ -123,7 +124,7 @@ fn inconclusive_reasons(outcome: &Outcome) -> Vec<Reason> {
         reasons.push((2, format!("missing shards: {}", outcome.missing_shards.join(", "))));
     }
     reasons.extend(outcome.cut_short.iter().map(|description| (2, format!("incomplete results: {description}"))));
-    // One shard need not come to every cell; all together do, or what they did not look at is no pass.
+    // A single shard may skip cells. The whole campaign cannot pass unless every cell was run.
     let cells_without_runs = outcome.cells.iter().filter(|cell| cell.runs.runs() == 0).count();
     if outcome.runs.runs() == 0 || (cells_without_runs > 0 && !outcome.campaign.shard.is_partial()) {
         reasons.push((2, format!("{cells_without_runs} of {} scenarios were never run", outcome.cells.len())));

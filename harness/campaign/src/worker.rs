@@ -1,9 +1,9 @@
-//! The process that runs are done in, seen from outside: it is asked for one run after another, watched, and killed if one
-//! does not end or takes all memory.
+//! The campaign's handle to a worker process. It sends one request at a time, and kills the worker if a run hangs or
+//! exceeds the memory limit.
 //!
-//! Every run has a fresh thread there, and its thread-local state never reaches another; a new process for each would cost
-//! more than a small run. What no thread can contain (an endless loop, an abort, a stack or a memory that is used up) costs
-//! this process, and the next run gets a new one.
+//! Each run gets a fresh thread in the worker, so thread-local state never leaks between runs. Starting a process per
+//! run would cost more than a small run. A failure that a thread cannot contain (an infinite loop, an abort, a stack
+//! overflow or memory exhaustion) ends the worker, and the next run gets a new worker.
 
 use std::collections::VecDeque;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -21,29 +21,29 @@ use super::spec::Limits;
 #[doc(hidden)]
 pub use crate::compat::in_worker::*;
 
-/// The hidden command that a worker is.
+/// The hidden subcommand that starts a worker.
 pub const COMMAND: &str = "campaign-worker";
 
-/// The longest end of what a worker says on its standard error that is kept, in bytes.
+/// The number of bytes to retain from the end of a worker's standard error.
 const STDERR_TAIL_BYTES: usize = 2000;
 
-/// The longest line that a worker may say, in bytes.
+/// The maximum length of a line of worker output, in bytes.
 pub(super) const MAX_LINE_BYTES: u64 = 1 << 20;
 
-/// Why there is no answer. The worker is gone.
+/// The reason why a request got no response. The worker process is no longer running.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WorkerError {
-    /// It had not answered in time.
+    /// The worker did not respond within the time limit.
     Hung,
-    /// It took more memory than it may.
+    /// The worker exceeded the memory limit.
     OutOfMemory,
-    /// Nobody waits for it any more.
+    /// The request was canceled.
     Stopped,
-    /// It ended by itself: its status, and the last of what it said.
+    /// The worker exited unexpectedly. Holds its exit status and the end of its standard error.
     Ended(String),
 }
 
-/// In a sentence.
+/// Formats the error as a message for the user.
 impl std::fmt::Display for WorkerError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
@@ -55,7 +55,7 @@ impl std::fmt::Display for WorkerError {
     }
 }
 
-/// A process that does runs.
+/// A child process that executes runs.
 pub struct Worker {
     child: Child,
     requests: Option<ChildStdin>,
@@ -66,7 +66,7 @@ pub struct Worker {
 }
 
 impl Worker {
-    /// Starts one.
+    /// Starts a worker process from the current executable.
     pub fn start(limits: Limits) -> io::Result<Worker> {
         let mut command = Command::new(std::env::current_exe()?);
         command.arg(COMMAND).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -75,7 +75,7 @@ impl Worker {
         let mut output = BufReader::new(child.stdout.take().expect("the stream is piped"));
         std::thread::spawn(move || {
             while let Some(line) = read_line(&mut output) {
-                // What node code prints is not for us.
+                // Ignore lines that are not protocol messages, such as output from node code.
                 if let Some(reply) = protocol::parse_reply(&line)
                     && sender.send(reply).is_err()
                 {
@@ -96,9 +96,8 @@ impl Worker {
         })
     }
 
-    /// What it answers to a request; the time that a run may take begins anew whenever it says that it is alive. It is
-    /// given up when
-    /// `should_stop` says so.
+    /// Sends a request and waits for the response. Each heartbeat resets the timeout. Kills the worker if `should_stop`
+    /// returns `true` or a limit is exceeded.
     pub fn send(&mut self, request: &Request, should_stop: &dyn Fn() -> bool) -> Result<Reply, WorkerError> {
         let line = protocol::encode_line(request);
         let is_sent = self.requests.as_mut().is_some_and(|requests| requests.write_all(line.as_bytes()).is_ok());
@@ -133,7 +132,8 @@ impl Worker {
         error
     }
 
-    /// It closed its output: it has ended, or is about to.
+    /// Waits for a worker that has closed its pipes to exit, and returns an error with its exit status and standard
+    /// error.
     fn wait_for_exit(&mut self) -> WorkerError {
         self.requests = None;
         let status = self.child.wait().map_or_else(|error| error.to_string(), |status| status.to_string());
@@ -153,14 +153,14 @@ impl Worker {
     }
 }
 
-/// A worker that is no longer needed ends.
+/// Kills the worker process.
 impl Drop for Worker {
     fn drop(&mut self) {
         self.kill();
     }
 }
 
-/// The next line, without what is beyond the longest; `None` at the end.
+/// Reads the next line, or at most `MAX_LINE_BYTES` of it. Returns `None` at the end of the stream.
 fn read_line(output: &mut impl BufRead) -> Option<String> {
     let mut bytes = Vec::new();
     let bytes_read = output.take(MAX_LINE_BYTES).read_until(b'\n', &mut bytes).ok()?;

@@ -1,4 +1,4 @@
-//! Measures what a design or a server costs: hosts, write downtime when a host fails, and write latency over a WAN.
+//! Measures the costs of a design or a server: hosts, write downtime when a host fails, and write latency over a WAN.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -24,7 +24,7 @@ pub(crate) const DOWNTIME_METHOD: &str = "The longest time without an acknowledg
 /// The column headings for [`measure_cells`].
 pub(crate) const HEADINGS: [&str; 3] = ["Hosts", "Write downtime on node failure", "WAN write latency"];
 
-/// The healthy time at the start of each run, which is not measured. It is halved for failures that are short.
+/// The unmeasured fault-free period at the start of each run. It is halved for short failures.
 const WARM_UP_MS: u64 = 3000;
 
 /// How long the failed host stays powered off in the matrix and in the table of servers.
@@ -33,7 +33,7 @@ const POWERED_OFF: Duration = Duration::from_secs(15);
 /// The one-way latency of a WAN link.
 const WAN_LATENCY_MS: u64 = 40;
 
-/// Writes arrive at random times, so a gap shorter than this cannot be told from normal operation.
+/// The shortest measurable downtime. Writes arrive at random times, so shorter gaps also occur in normal operation.
 const RESOLUTION: Duration = Duration::from_millis(500);
 
 /// The interruption of writes while a host was powered off.

@@ -1,7 +1,7 @@
-//! How fast runs are: the CPU that a run takes from seed to verdict, and what of it is turmoil's own.
+//! Measures the CPU time of a run from seed to verdict, and how much of that time is turmoil's overhead.
 //!
-//! turmoil steps every host at every tick, whether it has work or not. What that alone costs is measured by a simulation of the
-//! same hosts for as many ticks, in which nobody does anything.
+//! turmoil steps every host on every tick, even if the host has no work. That overhead is measured with an idle
+//! simulation of the same hosts for the same number of ticks.
 
 use std::time::Duration;
 
@@ -14,33 +14,33 @@ use crate::registry::Registry;
 use crate::simulate;
 use netsplit_campaign::SweepError;
 
-/// What some runs of one configuration took, all together. The process must do nothing else meanwhile.
+/// The total cost of several runs of one configuration. The process must do no other work during the measurement.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Speed {
-    /// How many runs.
+    /// The number of runs.
     pub runs: u32,
-    /// CPU to draw their plans.
+    /// The CPU time spent generating plans.
     pub drawing: Duration,
-    /// CPU to simulate them.
+    /// The CPU time spent simulating.
     pub simulating: Duration,
-    /// CPU to judge them.
+    /// The CPU time spent checking histories.
     pub judging: Duration,
-    /// CPU of simulations of the same hosts for as many ticks, in which nobody does anything; not a part of the sum.
+    /// The CPU time of idle simulations with the same hosts and number of ticks. Not included in [`Self::cpu`].
     pub idle: Duration,
-    /// Simulated time.
+    /// The total simulated time.
     pub simulated: Duration,
-    /// Operations of clients.
+    /// The number of client operations.
     pub operations: u64,
-    /// Messages that crossed the network.
+    /// The number of messages sent over the network.
     pub messages: u64,
 }
 
-/// Its name in version 0.1.0.
+/// The name of [`SweepError`] in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "renamed to `NotRun`")]
 pub type NotMeasured = SweepError;
 
 impl Speed {
-    /// Measures the runs of the seeds from 0.
+    /// Measures `runs` runs, starting at seed 0.
     pub fn measure(config: &Config, runs: u32, registry: &Registry) -> Result<Speed, SweepError> {
         let mut speed = Speed { runs, ..Speed::default() };
         for seed in 0..u64::from(runs) {
@@ -64,12 +64,12 @@ impl Speed {
         Ok(speed)
     }
 
-    /// CPU from seed to verdict.
+    /// Returns the total CPU time from seed to verdict.
     pub fn cpu(&self) -> Duration {
         self.drawing + self.simulating + self.judging
     }
 
-    /// CPU of one run, in seconds.
+    /// Returns the mean CPU time per run, in seconds.
     pub fn cpu_seconds_per_run(&self) -> f64 {
         self.cpu().as_secs_f64() / f64::from(self.runs.max(1))
     }
@@ -85,7 +85,7 @@ mod tests {
         let speed = Speed::measure(&config, 2, &Registry::builtin()).expect("embedded Redis needs nothing");
         assert!(speed.operations > 300 && speed.messages > 2 * speed.operations, "{speed:?}");
         assert!(speed.simulated >= Duration::from_secs(12), "two runs, each with its quiet period: {speed:?}");
-        // Other tests run in this process: how much CPU it was says nothing here.
+        // Other tests share this process, so check only that each CPU time is nonzero.
         assert!([speed.drawing, speed.simulating, speed.judging, speed.idle].iter().all(|part| !part.is_zero()));
     }
 }

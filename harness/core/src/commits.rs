@@ -1,14 +1,15 @@
-//! The commits that a campaign tested, as `git` knows them in the present folder.
+//! Queries git for the commits that a campaign tested.
 
 use std::path::Path;
 use std::process::Command;
 
 use netsplit_processes::Engine;
 
-/// So many commits are named, the last ones.
+/// The `git log` argument that limits the output to the most recent commits.
 const MAX_COUNT_ARG: &str = "--max-count=20";
 
-/// The commit that is checked out where `dir` is, if git knows one.
+/// Returns the commit that is checked out in `dir`, with a `-dirty` suffix if there are local changes. Returns `None`
+/// if git fails.
 pub fn current(dir: &Path) -> Option<String> {
     let mut git = Command::new("git");
     git.args(["describe", "--always", "--abbrev=40", "--dirty", "--exclude=*"]).current_dir(dir);
@@ -16,14 +17,14 @@ pub fn current(dir: &Path) -> Option<String> {
     String::from_utf8(output.stdout).ok().map(|text| text.trim().to_owned()).filter(|text| !text.is_empty())
 }
 
-/// The number of a commit without what was changed beside it; `None` if it is none, whoever wrote it.
+/// Returns the commit hash without its `-dirty` suffix, or `None` if the untrusted string is not a hash.
 pub fn parse_hash(commit: &str) -> Option<&str> {
     let commit = commit.strip_suffix("-dirty").unwrap_or(commit);
     let is_commit = (7..=64).contains(&commit.len()) && commit.chars().all(|c| c.is_ascii_hexdigit());
     is_commit.then_some(commit)
 }
 
-/// The last commits that were not there at `commit`, each with its subject, the newest first.
+/// Returns the hash and subject of the most recent commits after `commit`, newest first.
 pub fn log_since(commit: &str) -> Vec<String> {
     let Some(commit) = parse_hash(commit) else { return Vec::new() };
     let mut git = Command::new("git");

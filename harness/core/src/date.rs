@@ -1,4 +1,4 @@
-//! Days in UTC, as texts like `2027-03-01`.
+//! Formats and parses UTC dates such as `2027-03-01`.
 
 use std::time::{Duration, SystemTime};
 
@@ -6,13 +6,13 @@ use serde::{Deserialize, Deserializer};
 
 const EXAMPLE_DATE: &str = "2027-03-01";
 
-/// This day.
+/// Returns the current date in UTC.
 #[expect(clippy::disallowed_methods, reason = "what depends on the day notes it, and a run reads it from there")]
 pub fn today() -> String {
     humantime::format_rfc3339(SystemTime::now()).to_string().chars().take(EXAMPLE_DATE.len()).collect()
 }
 
-/// When a day begins, since the epoch; an `Err` says how one is written.
+/// Returns the start of `day` as a duration since the Unix epoch. The error message shows the expected format.
 pub fn parse_date(day: &str) -> Result<Duration, String> {
     let midnight =
         humantime::parse_rfc3339(&format!("{day}T00:00:00Z")).ok().filter(|_| day.len() == EXAMPLE_DATE.len());
@@ -20,7 +20,7 @@ pub fn parse_date(day: &str) -> Result<Duration, String> {
     since_epoch.ok_or_else(|| format!("`{}` is not a valid date; use the format of {EXAMPLE_DATE}", day.escape_debug()))
 }
 
-/// A day, as a date of TOML or as a text.
+/// Deserializes a date from either a TOML date or a string.
 pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]
@@ -35,7 +35,7 @@ pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String,
     parse_date(&text).map(|_| text).map_err(serde::de::Error::custom)
 }
 
-/// The same for one that may be left out.
+/// Deserializes a date for an optional field.
 pub(crate) fn deserialize_optional<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
     deserialize(deserializer).map(Some)
 }

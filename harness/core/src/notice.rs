@@ -1,17 +1,17 @@
-//! What a person wants to know while a run goes on, and not only from its log.
+//! Delivers notices that the user should see while a run is in progress, and not only in the log.
 
 use std::sync::OnceLock;
 
 static LISTENER: OnceLock<fn(&str)> = OnceLock::new();
 
-/// Says it to whoever listens. Nobody does in tests.
+/// Sends `text` to the listener, if one is registered. Tests register no listener.
 pub(crate) fn emit(text: &str) {
     if let Some(listener) = LISTENER.get() {
         listener(text);
     }
 }
 
-/// Hears all notices of this process from now on. The first listener stays.
+/// Registers the listener for all later notices in this process. Only the first call has an effect.
 pub fn set_listener(listener: fn(&str)) {
     let _ignored = LISTENER.set(listener);
 }

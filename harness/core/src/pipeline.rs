@@ -1,5 +1,5 @@
-//! A trial: one plan, run and judged. The only place where the stages are put together; whoever needs a run, once or a
-//! thousand times, asks here.
+//! Runs a plan and checks the result. This module is the only place that connects the pipeline stages, and all commands
+//! use it to perform runs.
 
 use std::io;
 use std::path::Path;
@@ -21,24 +21,24 @@ pub struct Frequency {
     pub runs: u64,
 }
 
-/// A plan, what its run left behind, and what that shows.
+/// A completed run: its plan, its recording and its results.
 #[derive(Clone, Debug)]
 pub struct Trial {
-    /// What was run.
+    /// The validated plan that was executed.
     pub case: Case,
-    /// What it left behind.
+    /// The data recorded during the run.
     pub recording: Recording,
-    /// What that shows.
+    /// The results of checking the recording.
     pub results: Results,
 }
 
 impl Trial {
-    /// Runs and judges a case.
+    /// Runs `case` and checks the recording.
     pub fn run(case: Case) -> Result<Trial, SimulationError> {
         Trial::run_with_log(case).map_err(|unfinished| unfinished.reason)
     }
 
-    /// The same, with the log of a run that did not come to its end.
+    /// Like [`Trial::run`], but the error includes the log of a run that did not finish.
     #[doc(hidden)]
     pub fn run_with_log(case: Case) -> Result<Trial, UnfinishedRun> {
         let recording = simulate::run_with_log(&case)?;
@@ -46,26 +46,26 @@ impl Trial {
         Ok(Trial { case, recording, results })
     }
 
-    /// What was found, each once.
+    /// Returns the distinct signatures of the findings.
     pub fn signatures(&self) -> Vec<Signature> {
         Signature::all(&self.case, &self.results)
     }
 
-    /// Writes the capsule, the history and the reports to `dir`, which appears when all of it is written, and points
-    /// the
-    /// `latest` beside it there.
+    /// Writes the capsule, the history and the reports to `dir`, and points the sibling `latest` link to it. The
+    /// directory appears only after all files are written.
     pub fn write(&self, dir: &Path, redis_version: Option<&str>) -> io::Result<()> {
         capsule::write(dir, &self.files(dir, redis_version, None)?)?;
         self.case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
         capsule::point_latest(dir)
     }
 
-    /// What is written of it to `dir`; `frequency` says how many runs like it there are, where that was counted.
+    /// Builds the output files for the directory `dir`. `frequency` is the number of similar runs, if that was
+    /// measured.
     pub fn files(&self, dir: &Path, redis_version: Option<&str>, frequency: Option<Frequency>) -> io::Result<Files> {
         self.render_files(dir, redis_version, frequency, None)
     }
 
-    /// The same, with the command by which that was counted.
+    /// Like [`Trial::files`], but the report also shows the `command` that measured the frequency.
     #[doc(hidden)]
     pub fn files_with_frequency(&self, dir: &Path, frequency: Frequency, command: &str) -> io::Result<Files> {
         self.render_files(dir, None, Some(frequency), Some(command))

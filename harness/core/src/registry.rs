@@ -1,5 +1,5 @@
-//! What there is to run. A new system, workload or nemesis of netsplit's own is one file, and one line here or in
-//! `systems` and `nemeses`; a user's own are in the user's crate, which makes a [`Registry`] of them.
+//! Looks up systems, workloads and nemeses by name. The built-in entries are listed in the `builtin` module. Users
+//! define additional entries in their own crate and build a [`Registry`] from them.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,14 +18,14 @@ use crate::deployment::{self, Deployment};
 pub use crate::unknown::Unknown;
 use crate::unknown::{find, format_names, resolve_fault_alias};
 
-/// A workload that a system does not offer enough for.
+/// The error returned when a system lacks a capability that a workload needs.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("workload `{workload}` needs {missing}, which system `{system}` does not provide; try {instead}")]
 pub struct UnsupportedWorkloadError {
     workload: String,
     missing: String,
     system: String,
-    /// The workloads that the system can serve, and the systems that can serve the workload.
+    /// Suggestions: the workloads that the system supports, and the systems that support the workload.
     instead: String,
 }
 
@@ -58,7 +58,7 @@ struct Tables {
 }
 
 impl Registry {
-    /// All that netsplit brings.
+    /// Creates a registry with all built-in systems, workloads and nemeses.
     pub fn builtin() -> Registry {
         let catalog = Catalog::linked();
         let registry = Registry::new(catalog.systems);
@@ -69,7 +69,7 @@ impl Registry {
         })
     }
 
-    /// These systems, the first of which is run if none is named, and netsplit's workloads and nemeses.
+    /// Creates a registry with `systems` and the built-in workloads and nemeses. The first system is the default.
     pub fn new(systems: &'static [System]) -> Registry {
         let tables = Tables {
             systems: systems.iter().collect(),
@@ -80,31 +80,32 @@ impl Registry {
         Registry(Arc::new(tables)).modify(|_| ())
     }
 
-    /// With these workloads before the others. Panics if two have one name.
+    /// Adds `workloads` in front of the existing workloads. Panics if a name is duplicated.
     #[must_use]
     pub fn with_workloads(self, workloads: &'static [Workload]) -> Registry {
         self.modify(|tables| drop(tables.workloads.splice(0..0, workloads)))
     }
 
-    /// With these nemeses after the others. Panics if two have one name.
+    /// Adds `nemeses` after the existing nemeses. Panics if a name is duplicated.
     #[must_use]
     pub fn with_nemeses(self, nemeses: &'static [Nemesis]) -> Registry {
         self.modify(|tables| tables.nemeses.extend(nemeses))
     }
 
-    /// With no workload but this one.
+    /// Replaces all workloads with `workload`.
     #[must_use]
     pub fn with_only_workload(self, workload: &'static Workload) -> Registry {
         self.modify(|tables| tables.workloads = vec![workload])
     }
 
-    /// With this system after the others, unless it is there.
+    /// Adds `system` after the existing systems, unless its name is already registered.
     #[must_use]
     pub fn with_system(self, system: &'static System) -> Registry {
         if self.system(system.name).is_ok() { self } else { self.modify(|tables| tables.systems.push(system)) }
     }
 
-    /// With a cluster of programs in the place of all systems, and what its clients can do in the place of all workloads.
+    /// Returns a registry whose only system is `cluster`, and whose workloads are those that the cluster's clients
+    /// support.
     #[must_use]
     pub fn with_cluster(&self, cluster: &ProgramCluster) -> Registry {
         let overrides = deployment::for_cluster(Some(cluster)).settings().nemesis_overrides;
@@ -120,7 +121,7 @@ impl Registry {
         }))
     }
 
-    /// The registry of runs that have this description of their programs: itself, if they have none.
+    /// Returns the registry for runs of `cluster`, or a clone of this registry if there is no cluster.
     #[must_use]
     #[doc(hidden)]
     pub fn with_optional_cluster(&self, cluster: Option<&ProgramCluster>) -> Registry {
@@ -138,23 +139,23 @@ impl Registry {
         self
     }
 
-    /// The cluster of programs that is its only system, if one is.
+    /// Returns the cluster of real programs, if this registry was created for a cluster.
     pub fn cluster(&self) -> Option<&ProgramCluster> {
         self.0.cluster.as_ref()
     }
 
-    /// What runs on the nodes of its systems.
+    /// Returns the deployment that runs on the nodes of this registry's systems.
     #[doc(hidden)]
     pub fn deployment(&self) -> Box<dyn Deployment + '_> {
         deployment::for_cluster(self.0.cluster.as_ref())
     }
 
-    /// The clusters of well-known programs that a name is enough for.
+    /// Returns the built-in configurations for well-known servers, which can be run by name.
     pub fn builtin_servers(&self) -> &'static [BuiltInServer] {
         self.0.builtin_servers
     }
 
-    /// The systems that a list shows.
+    /// Returns the systems that appear in the main listing.
     pub fn systems(&self) -> &[&'static System] {
         &self.0.systems
     }
@@ -169,22 +170,22 @@ impl Registry {
         self.buggy_variants()
     }
 
-    /// All workloads.
+    /// Returns all workloads.
     pub fn workloads(&self) -> &[&'static Workload] {
         &self.0.workloads
     }
 
-    /// All nemeses.
+    /// Returns all nemeses.
     pub fn nemeses(&self) -> &[&'static Nemesis] {
         &self.0.nemeses
     }
 
-    /// The nemeses that a swarm draws from; a user's own are among them.
+    /// Returns the nemeses that a swarm can select, including user-defined nemeses.
     pub(crate) fn swarm_nemeses(&self) -> Vec<&'static Nemesis> {
         self.nemeses_except(|entry| !entry.in_swarms)
     }
 
-    /// The nemeses that are a row of the comparison for each system; a user's own are among them.
+    /// Returns the nemeses that have a row in the comparison of systems, including user-defined nemeses.
     #[doc(hidden)]
     pub fn comparison_nemeses(&self) -> Vec<&'static Nemesis> {
         self.nemeses_except(|entry| !entry.in_comparison)
@@ -197,7 +198,7 @@ impl Registry {
         self.0.nemeses.iter().filter(|nemesis| !is_excluded(nemesis)).copied().collect()
     }
 
-    /// The system of this name.
+    /// Returns the system with the given name.
     pub fn system(&self, name: &str) -> Result<&'static System, Unknown> {
         let mut all_systems = self.0.systems.iter().chain(&self.0.buggy_variants).chain(&self.0.unlisted);
         let known_names = self
@@ -209,7 +210,7 @@ impl Registry {
         all_systems.find(|system| system.name == name).copied().ok_or_else(|| Unknown::new("system", name, known_names))
     }
 
-    /// The workload of this name.
+    /// Returns the workload with the given name.
     pub fn workload(&self, name: &str) -> Result<&'static Workload, Unknown> {
         find("workload", name, &self.0.workloads, |workload| workload.name)
     }
@@ -232,12 +233,12 @@ impl Registry {
         Ok(self.nemeses_named(names)?.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join(","))
     }
 
-    /// The first workload that `system` serves.
+    /// Returns the first workload that `system` supports.
     pub fn workload_for(&self, system: &System) -> Option<&'static Workload> {
         self.0.workloads.iter().copied().find(|workload| missing_capabilities(workload, system).is_empty())
     }
 
-    /// Whether `system` offers all that `workload` needs.
+    /// Checks that `system` provides every capability that `workload` needs.
     pub fn check_supported(&self, workload: &Workload, system: &System) -> Result<(), UnsupportedWorkloadError> {
         let missing = missing_capabilities(workload, system);
         if missing.is_empty() {
@@ -262,7 +263,7 @@ impl Registry {
     }
 }
 
-/// By the names: what is registered under them is code.
+/// Prints only the system names, because the entries themselves contain code.
 impl std::fmt::Debug for Registry {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_list().entries(self.0.systems.iter().map(|system| system.name)).finish()
@@ -273,7 +274,7 @@ fn missing_capabilities(workload: &Workload, system: &System) -> Vec<&'static st
     workload.needs.iter().filter(|need| !system.offers.contains(need)).map(|need| need.description()).collect()
 }
 
-/// As many workloads and systems are proposed where those that were named don't fit.
+/// The maximum number of workloads, and of systems, that an error suggests as alternatives.
 const MAX_SUGGESTIONS: usize = 5;
 
 fn assert_distinct(kind: &str, names: impl Iterator<Item = &'static str>) {

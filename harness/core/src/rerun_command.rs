@@ -1,21 +1,23 @@
-//! Commands that do a run again, as they work where they are printed: a system of a user's own is known to the user's program and
-//! tests only, and not to `netsplit`.
+//! Builds the commands that netsplit prints for reproducing a run.
+//!
+//! The `netsplit` binary does not know about user-defined systems, so the command for such a system must invoke the
+//! user's own program or test.
 
 use std::path::Path;
 
 use crate::registry::Registry;
 
-/// Who has to be called for a run.
+/// The program or test to invoke in order to reproduce a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Launcher {
-    /// A program, by the words that start it.
+    /// A program, identified by the command line that starts it.
     Program(String),
-    /// A `#[test]`, by its name.
+    /// A `#[test]` function, identified by its name.
     Test(String),
 }
 
 impl Launcher {
-    /// Who runs `system`: netsplit, if that has it, else the present program.
+    /// Returns the launcher for `system`: `netsplit` if the system is built in, and the current program otherwise.
     pub fn for_system(system: &str) -> Launcher {
         if Registry::builtin().system(system).is_ok() {
             Launcher::Program(NETSPLIT.to_owned())
@@ -24,7 +26,7 @@ impl Launcher {
         }
     }
 
-    /// The present program.
+    /// Returns the launcher for the current program.
     pub fn current() -> Launcher {
         let program = std::env::current_exe();
         program.map_or_else(
@@ -33,13 +35,13 @@ impl Launcher {
         )
     }
 
-    /// The present `#[test]`.
+    /// Returns the launcher for the current `#[test]` function.
     pub fn current_test() -> Launcher {
         Launcher::Test(current_test_name())
     }
 
-    /// The program at a path; within Cargo's target folder it is called by Cargo. `test_name` is the name of the
-    /// present one.
+    /// Returns the launcher for the executable at `program`. An executable in Cargo's target directory is invoked
+    /// through Cargo. `test_name` is the name of the current test.
     fn from_executable(program: &Path, test_name: String) -> Launcher {
         let file_name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let name = program.file_stem().unwrap_or_default().to_string_lossy().into_owned();
@@ -63,7 +65,7 @@ impl Launcher {
         }
     }
 
-    /// The command that does what these words say, with these seeds.
+    /// Returns the command that runs the arguments `args` with the given seeds.
     pub fn run_command(&self, args: &str, seeds: &str) -> String {
         match self {
             Launcher::Program(program) => format!("{program} {args} --seed {seeds}"),
@@ -71,7 +73,7 @@ impl Launcher {
         }
     }
 
-    /// The command that replays a capsule.
+    /// Returns the command that replays a capsule.
     pub fn replay_command(&self, capsule: &Path) -> String {
         match self {
             Launcher::Program(program) => format!("{program} replay {}", capsule.display()),
@@ -81,7 +83,8 @@ impl Launcher {
         }
     }
 
-    /// The command that does what these words say; a test has none, and is named as it is.
+    /// Returns the command line for the arguments `args`. A test does not accept arguments, so its command uses
+    /// `netsplit` instead.
     pub fn command(&self, args: &str) -> String {
         match self {
             Launcher::Program(program) => format!("{program} {args}"),
@@ -111,7 +114,8 @@ fn features_flag(manifest: &str, example: &str) -> Option<String> {
     (!features.is_empty()).then(|| format!(" --features {}", features.join(",")))
 }
 
-/// The name that libtest gives the thread of a test; empty elsewhere.
+/// Returns the name of the current test, which libtest uses as the thread name. Returns an empty string on the main
+/// thread and on unnamed threads.
 fn current_test_name() -> String {
     std::thread::current().name().filter(|name| *name != "main").unwrap_or_default().to_owned()
 }

@@ -1,4 +1,4 @@
-//! Speaking with a node's program by its standard input and output.
+//! Traits for communicating with a node's program over its standard input and output.
 
 use std::rc::Rc;
 
@@ -6,9 +6,9 @@ use futures::future::LocalBoxFuture;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::NodeError;
 
-/// How the programs of a run speak by their standard input and output.
+/// The protocol that the programs of a run use on their standard input and output.
 pub trait Protocol {
-    /// Begins to speak with a process that was just started on the node of this number.
+    /// Starts a session with a newly spawned process on the node with index `node`.
     fn start_session(
         self: Rc<Self>,
         node: usize,
@@ -20,11 +20,11 @@ pub trait Protocol {
 /// Writes to the standard input of a process.
 pub type Input = Rc<dyn Fn(&[u8])>;
 
-/// What is said with one process.
+/// A protocol session with a single process.
 pub trait StdioSession {
-    /// The program printed this; not always whole lines.
+    /// Handles output from the program. `bytes` may contain partial lines.
     fn on_output(&self, bytes: &[u8]);
 
-    /// The program exited by itself with this status, or was killed by the signal `-status`.
+    /// Handles the program's exit. A negative `status` means that the program was killed by signal `-status`.
     fn on_exit(&self, status: i32);
 }

@@ -1,5 +1,5 @@
-//! Files and texts that may be untrusted: no file is waited for or larger than its kind can be, and no text does anything
-//! to a terminal.
+//! Safe handling of untrusted files and text. File reads are limited in size and do not block on special files, and
+//! text is escaped so that it cannot control a terminal.
 
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -9,26 +9,26 @@ use netsplit_checker::escape;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// The largest results that are read, of a run or of a campaign: far more than the largest that were ever written.
+/// The maximum size of a results file for a run or a campaign. It is far above any size seen in practice.
 const MAX_RESULTS_BYTES: u64 = 256 << 20;
 
-/// Opens a file. A folder, a device and a pipe, which would be waited for, are an `Err`.
+/// Opens a regular file. Fails for a directory, a device or a pipe, because reading a device or a pipe could block.
 pub fn open(path: &Path) -> io::Result<File> {
     if fs::metadata(path)?.is_file() { File::open(path) } else { Err(io::Error::other("it is no file")) }
 }
 
-/// All of a file.
+/// Reads a whole regular file. Fails if the file is larger than `max_bytes`.
 pub fn read_bytes(path: &Path, max_bytes: u64) -> io::Result<Vec<u8>> {
     read_limited(open(path)?, max_bytes)
 }
 
-/// What a file of results holds, in JSON; why it does not is reported in one line, whatever names are in it.
+/// Reads a JSON results file. A parse error is reported on a single line, regardless of the names in the file.
 pub fn read_json<T: DeserializeOwned>(path: &Path) -> io::Result<T> {
     let parsed = serde_json::from_slice(&strip_bom(read_bytes(path, MAX_RESULTS_BYTES)?)?);
     parsed.map_err(|error| io::Error::other(sanitize(&error.to_string(), 500)))
 }
 
-/// All of a text that somebody names, who may well name a pipe.
+/// Reads a whole text file in UTF-8 or UTF-16. The path comes from the user, so it may be a pipe.
 pub fn read_text(path: &Path, max_bytes: u64) -> io::Result<String> {
     let bytes = read_limited(File::open(path)?, max_bytes)?;
     if let Some(text) = decode_utf16(&bytes) {
@@ -37,7 +37,8 @@ pub fn read_text(path: &Path, max_bytes: u64) -> io::Result<String> {
     String::from_utf8(strip_bom(bytes)?).map_err(|_| io::Error::other("it is no text in UTF-8"))
 }
 
-/// The text of a file with the mark of UTF-16, as spreadsheets and PowerShell save it; `None` without that mark.
+/// Decodes text that starts with a UTF-16 byte order mark, as spreadsheets and PowerShell write it. Returns `None` if
+/// there is no such mark.
 fn decode_utf16(bytes: &[u8]) -> Option<io::Result<String>> {
     let (bom, rest) = bytes.split_first_chunk()?;
     let decode_unit: fn([u8; 2]) -> u16 = match bom {
@@ -51,7 +52,7 @@ fn decode_utf16(bytes: &[u8]) -> Option<io::Result<String>> {
     Some(text.ok_or_else(|| io::Error::other("it is no text in UTF-16")))
 }
 
-/// A text without the mark that editors on Windows put before it; an `Err` if the mark is that of another encoding.
+/// Removes the UTF-8 byte order mark that Windows editors add. Fails if the text starts with a UTF-16 byte order mark.
 pub(crate) fn strip_bom(mut bytes: Vec<u8>) -> io::Result<Vec<u8>> {
     if bytes.starts_with(b"\xff\xfe") || bytes.starts_with(b"\xfe\xff") {
         return Err(io::Error::other("it is in UTF-16; save it as UTF-8"));
@@ -62,7 +63,8 @@ pub(crate) fn strip_bom(mut bytes: Vec<u8>) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// A pipe does not tell its size before it is read.
+/// Reads `file` up to the size limit. The limit is enforced while reading, because the size of a pipe is not known in
+/// advance.
 fn read_limited(file: File, max_bytes: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     if file.take(max_bytes + 1).read_to_end(&mut bytes)? as u64 <= max_bytes {
@@ -71,7 +73,7 @@ fn read_limited(file: File, max_bytes: u64) -> io::Result<Vec<u8>> {
     Err(io::Error::other(format!("it is longer than {max_bytes} bytes, the most that such a file has")))
 }
 
-/// The beginning of a text, as a part of a line.
+/// Truncates `text` to `max_chars` characters, and escapes it so that it can be printed as part of one line.
 pub fn sanitize(text: &str, max_chars: usize) -> String {
     escape::text(&text.chars().take(max_chars).collect::<String>(), &[])
 }
@@ -107,10 +109,10 @@ pub fn pretty_json(value: &impl Serialize) -> String {
     escape::json(&serde_json::to_string_pretty(value).expect("netsplit's types have only string keys")) + "\n"
 }
 
-/// The longest line that a terminal is given of what may be untrusted, in characters.
+/// The maximum length of an untrusted line that is printed to a terminal, in characters.
 const MAX_LINE_CHARS: usize = 2000;
 
-/// [`escape_for_terminal`], each line as far as a person would read it.
+/// Like [`escape_for_terminal`], but also truncates very long lines.
 pub fn truncate_and_escape(text: &str) -> String {
     let truncate_line = |line: &str| match line.char_indices().nth(MAX_LINE_CHARS) {
         Some((end, _)) => format!("{}… and {} bytes more", &line[..end], line.len() - end),
@@ -119,7 +121,7 @@ pub fn truncate_and_escape(text: &str) -> String {
     escape_for_terminal(&text.split('\n').map(truncate_line).collect::<Vec<_>>().join("\n"))
 }
 
-/// One word as a shell takes it.
+/// Quotes `word` for a POSIX shell, unless it contains only safe characters.
 pub fn shell_quote(word: &str) -> String {
     let is_safe = |byte: u8| byte.is_ascii_alphanumeric() || b"-_./:=@,+%".contains(&byte);
     if !word.is_empty() && word.bytes().all(is_safe) {

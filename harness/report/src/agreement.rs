@@ -1,4 +1,5 @@
-//! Whether the nodes came to the same: every final read, at each node, and whether it was answered as most were.
+//! The convergence section of the report. It shows each node's final reads and whether they match the most common
+//! response.
 
 use std::fmt::Write;
 
@@ -11,16 +12,17 @@ use super::table::captioned::CaptionedTable;
 use super::words;
 use crate::judge::convergence::{self, Agreement, Read};
 
-/// More nodes than these are not drawn; the table has them.
+/// The maximum number of nodes in the chart. Additional nodes appear only in the table.
 const MAX_CHART_NODES: usize = 16;
+/// The maximum number of dots in the chart. If there are more reads, the chart shows a sample.
 const MAX_CHART_DOTS: usize = 2000;
 const LANE_HEIGHT: u64 = 22;
 
-/// How final reads fare, with the class that colours their dots and how far below their lane's middle these stand.
+/// The style of the dots for each outcome of a final read: the CSS class, and the downward offset within the lane.
 const DOT_STYLES: [(Agreement, &str, u64); 3] =
     [(Agreement::Agrees, "ok", 0), (Agreement::Differs, "bad", 6), (Agreement::Unanswered, "info", 3)];
 
-/// The figure and its numbers; nothing for a run without final reads.
+/// Builds the convergence section with its chart and table. Returns no blocks if the run has no final reads.
 pub(super) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
     let reads = convergence::final_reads(context.case, &context.operations);
     if reads.is_empty() {
@@ -43,7 +45,7 @@ pub(super) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
     vec![Block::Subsection("Convergence".to_owned(), blocks)]
 }
 
-/// What came of it, in a sentence.
+/// Returns a short summary of whether the nodes converged.
 fn describe_convergence(context: &ReportContext<'_>, reads: &[Read<'_>]) -> String {
     let divergent_nodes: Vec<&str> =
         final_read_nodes(context).filter(|node| count_reads(reads, node, Agreement::Differs) > 0).collect();
@@ -88,6 +90,7 @@ fn build_table(context: &ReportContext<'_>, reads: &[Read<'_>]) -> CaptionedTabl
     table.truncated(60)
 }
 
+/// Renders the SVG chart with one lane for each node. Only one in `sample_interval` reads is plotted.
 fn render_chart(context: &ReportContext<'_>, reads: &[Read<'_>], sample_interval: usize) -> Markup {
     let axis = Axis::new(context.heal_time(), context.end);
     let nodes: Vec<&str> = final_read_nodes(context).take(MAX_CHART_NODES).collect();
@@ -112,7 +115,7 @@ fn render_chart(context: &ReportContext<'_>, reads: &[Read<'_>], sample_interval
     }
 }
 
-/// The dots of one way to fare as one path of points.
+/// Returns SVG path data with one dot for each read. `first_lane_y` is the y coordinate of the dots in the first lane.
 fn dots_path<'r>(axis: &Axis, reads: impl Iterator<Item = &'r Read<'r>>, nodes: &[&str], first_lane_y: u64) -> String {
     let mut path = String::new();
     for read in reads {

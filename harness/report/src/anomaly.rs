@@ -10,10 +10,11 @@ use super::story::ReportContext;
 use super::words;
 use crate::judge::{invariants, monotonic};
 
-/// Maximum length of a summary that does not come from one of our templates.
+/// The maximum length of a summary that does not come from a netsplit template.
 const MAX_SUMMARY_CHARS: usize = 900;
 
-/// Anomalies that have no typed finding: the stable name, the name in the title, and what the system did.
+/// Titles for the anomalies that have no typed finding. Each entry holds the stable anomaly name, the display name, and
+/// a phrase that describes the system's behavior.
 const TITLES: &[(&str, &str, &str)] = &[
     // Transactions
     ("G0", "Write cycle", NO_VALID_ORDER),
@@ -80,8 +81,9 @@ const TITLES: &[(&str, &str, &str)] = &[
     ("stale-read", "Stale read", "returned an outdated value"),
     ("two-holders", "Two lock holders", "granted a lock that was already held"),
 ];
-/// Anomalies of sequentially or causally consistent registers, in the same form. Their summaries name operations only by
-/// index, so the description adds the request and the response of each operation.
+/// Titles for the anomalies of sequentially or causally consistent registers, in the same format as `TITLES`. The
+/// summaries of these anomalies refer to operations only by index, so the description adds each operation's request and
+/// response.
 const REGISTER_TITLES: &[(&str, &str, &str)] = &[
     ("BogusRefusal", "Wrong rejection", "rejected a write whose condition was met"),
     ("CyclicCF", CAUSALITY_TITLE, "let clients see writes in conflicting orders"),
@@ -94,7 +96,7 @@ const REGISTER_TITLES: &[(&str, &str, &str)] = &[
     ("not-sequential", "Not sequentially consistent", "returned results that no order of the operations explains"),
 ];
 
-/// Maximum number of operations whose requests and responses a description lists.
+/// The maximum number of operations for which a description lists requests and responses.
 const MAX_LISTED_OPERATIONS: usize = 8;
 
 const CAUSALITY_TITLE: &str = "Causality violation";
@@ -152,6 +154,7 @@ fn describe_operation(operation: &Operation<'_>) -> String {
     format!("#{}{node_suffix} (process {}) was {request}", operation.index(), operation.process())
 }
 
+/// Returns whether `evidence` comes from a node invariant or from the monotonicity checker.
 fn is_node_invariant(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
     let is_invariant = |checker: &str| {
         checker == monotonic::CHECKER
@@ -173,7 +176,8 @@ pub(super) fn typed_finding<'s>(context: &'s ReportContext<'_>, evidence: &Evide
     })
 }
 
-/// Returns the operations of the run and the nouns of its workload. Real programs keep the general nouns.
+/// Returns the context for rendering a finding: the run's operations and the workload's terms for its objects. Real
+/// programs use the generic terms.
 fn finding_context<'s>(story: &'s ReportContext<'_>) -> Context<'s> {
     let context = Context::default().with_operations(&story.operations);
     if !story.case.settings().has_known_design {

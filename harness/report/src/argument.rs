@@ -1,8 +1,8 @@
-//! Why no order explains it, step by step.
+//! Explains, step by step, why no valid order of the operations exists.
 //!
-//! A checker's evidence holds its argument; for linearizability it is described anew from the operations, with the times and
-//! with what each had to come after: an operation that began after another had ended takes effect after it (Herlihy &
-//! Wing 1990).
+//! A checker's evidence normally contains the explanation. For linearizability, this module rebuilds the explanation
+//! from the operations, adding timestamps and real-time ordering constraints: an operation that starts after another
+//! operation completes must take effect after it (Herlihy & Wing 1990).
 
 use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_runtime::system::Level;
@@ -10,7 +10,7 @@ use netsplit_runtime::system::Level;
 use super::story::ReportContext;
 use super::words;
 
-/// The steps, each naming operations as `#index`.
+/// Returns the steps of the explanation. Each step refers to operations as `#index`.
 pub(super) fn explanation_steps(
     context: &ReportContext<'_>,
     checker: &str,
@@ -39,10 +39,11 @@ pub(super) fn explanation_steps(
     }
 }
 
-/// Maximum number of a checker's steps before the conclusion. A counter has one step for every increment.
+/// The maximum number of a checker's steps that are shown before the conclusion. The counter checker produces a step
+/// for every increment.
 const MAX_STEPS: usize = 8;
 
-/// An acknowledged element that a later read does not show.
+/// Explains an acknowledged `add` whose element is missing from a later `read`.
 fn explain_missing_element(context: &ReportContext<'_>, add: &Operation<'_>, read: &Operation<'_>) -> Vec<String> {
     let ack_time = add.completion.map_or(add.invocation.time, |event| event.time);
     let (element, read_start) = (words::truncate(&add.invocation.value.to_string()), read.invocation.time);
@@ -58,6 +59,7 @@ fn explain_missing_element(context: &ReportContext<'_>, add: &Operation<'_>, rea
         .faults()
         .filter(|fault| fault.effective && fault.from < read_start && fault.to > add.invocation.time)
         .collect();
+    // Prefer the last fault that started after the acknowledgment.
     let relevant_fault =
         overlapping_faults.iter().rev().find(|fault| fault.from >= ack_time).or(overlapping_faults.last());
     if let Some(fault) = relevant_fault {
@@ -78,7 +80,8 @@ fn explain_missing_element(context: &ReportContext<'_>, add: &Operation<'_>, rea
     steps
 }
 
-/// What each operation has to come after, and what is then left for the culprit.
+/// Explains a linearizability violation. Lists each operation with its real-time ordering constraints, and concludes
+/// with why `culprit` is invalid.
 fn explain_linearizability_violation(
     evidence: &Evidence,
     operations: &[&Operation<'_>],
@@ -92,7 +95,8 @@ fn explain_linearizability_violation(
     steps
 }
 
-/// `#2: at 0.120 s, process 4 asked n1: write "k2" "x"; the answer, at 0.125 s, was: done.`
+/// Describes an operation's request and outcome, for example `#2: At 0.120 s, process 4 sent write "k2" "x" to n1. The
+/// response at 0.125 s was ok.`
 fn describe_operation(operation: &Operation<'_>) -> String {
     let request = words::truncate(&words::format_request(operation));
     let node = operation.invocation.node.as_deref().unwrap_or("the system");
@@ -115,7 +119,8 @@ fn describe_operation(operation: &Operation<'_>) -> String {
     )
 }
 
-/// Which of the others it must come after, leaving out those that others of these already come after.
+/// Returns a sentence that names the operations that `operation` must take effect after, or an empty string if there
+/// are none. Predecessors that are implied by transitivity are omitted.
 fn describe_predecessors(operation: &Operation<'_>, operations: &[&Operation<'_>]) -> String {
     let precedes = |a: &Operation<'_>, b: &Operation<'_>| {
         a.completed_at.is_some_and(|end| end < b.invoked_at) && has_known_outcome(a)
@@ -138,11 +143,12 @@ fn describe_predecessors(operation: &Operation<'_>, operations: &[&Operation<'_>
     }
 }
 
-/// Whether its completion bounds the time of its effect.
+/// Returns whether the operation's outcome is known. Only then is its completion an upper bound on when it took effect.
 fn has_known_outcome(operation: &Operation<'_>) -> bool {
     !matches!(operation.outcome(), Outcome::Info)
 }
 
+/// Returns the final step, which states that no valid order explains `culprit`.
 fn format_conclusion(evidence: &Evidence, culprit: &Operation<'_>) -> String {
     let index = culprit.index();
     let legal_values: Vec<String> = evidence.legal.iter().take(8).map(|value| words::truncate(value)).collect();

@@ -1,4 +1,4 @@
-//! Who could be asked: for each node and stretch of time, the share of what was asked of it that was answered.
+//! The availability chart, which shows the share of successful requests for each node over time.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -15,14 +15,16 @@ use super::table::captioned::CaptionedTable;
 use super::words;
 use crate::judge::total_operations;
 
-/// More nodes than these are not drawn; the table has more.
+/// The maximum number of nodes in the chart. The table is not limited to these nodes.
 const MAX_NODES: usize = 16;
+/// The maximum number of rows in the table.
 const MAX_ROWS: usize = 120;
-/// The height of a node's lane, and of the bars in it.
+/// The height of a node's lane, in SVG units.
 const LANE_HEIGHT: u64 = 26;
+/// The height of a full bar within a lane, in SVG units.
 const BAR_HEIGHT: u64 = 20;
 
-/// The figure and its numbers; nothing for a history that names no nodes.
+/// Returns the chart and its data table. Returns no blocks if the history does not name any nodes.
 pub(super) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
     let nodes = &context.results.stats.per_node;
     if nodes.is_empty() {
@@ -76,7 +78,8 @@ fn render_chart(story: &ReportContext<'_>) -> Markup {
     render_run_chart(story, &axis, bottom, "availability", "Availability of each node over time", &plot)
 }
 
-/// The bars of each class as one path: of each stretch of time and node, ok at the bottom, then fail, then info.
+/// Returns one SVG path for each outcome class. Each node has one stacked bar per time bucket, with `ok` at the bottom,
+/// then `fail`, then `info`.
 fn bar_paths(axis: &Axis, buckets: &Buckets<'_, '_>, nodes: &[&str], top: u64) -> [String; 3] {
     let mut paths = [const { String::new() }; 3];
     for (from, operations) in buckets.iter() {

@@ -1,7 +1,7 @@
-//! The time axis that the figures share, with the faults as bands behind it.
+//! The time axis that all figures share, with faults drawn as shaded bands in the background.
 //!
-//! An axis has one piece or several: where nothing that matters happens for long, it is broken, and each piece has a scale
-//! of its own. So a write and the read that misses it half a minute later both stay legible.
+//! An axis consists of one or more segments, each with its own scale. Long periods without relevant events are replaced
+//! by a break. This keeps both a write and a stale read legible, even if they are half a minute apart.
 
 use std::time::Duration;
 
@@ -10,20 +10,20 @@ use maud::{Markup, html};
 use super::story::ReportContext;
 use super::words;
 
-/// The width of a figure, in the units of its view box.
+/// The width of a figure, in SVG view box units.
 pub(super) const WIDTH: u64 = 1000;
-/// Where the plot begins; lane labels stand left of it.
+/// The x coordinate of the plot's left edge. Lane labels are drawn to the left of this edge.
 pub(super) const PLOT_LEFT: u64 = 96;
-/// Where it ends.
+/// The x coordinate of the plot's right edge.
 pub(super) const PLOT_RIGHT: u64 = WIDTH - 14;
 /// The height of a line of text.
 pub(super) const LINE_HEIGHT: u64 = 15;
-/// The width of a break.
+/// The width of the gap between two segments.
 const BREAK_WIDTH: u64 = 52;
-/// More pieces than this would be too narrow to read.
+/// The maximum number of segments. More segments would be too narrow to read.
 const MAX_SEGMENTS: usize = 6;
 
-/// A stretch of time on a stretch of the width.
+/// A time interval that is mapped linearly to a range of x coordinates.
 #[derive(Clone, Copy, Debug)]
 struct Segment {
     from: Duration,
@@ -32,13 +32,13 @@ struct Segment {
     right: u64,
 }
 
-/// Time on the width of a figure.
+/// Maps times to the x coordinates of a figure.
 pub(super) struct Axis {
     segments: Vec<Segment>,
 }
 
 impl Axis {
-    /// An unbroken axis of at least a millisecond.
+    /// Creates an axis without breaks. The axis spans at least one millisecond.
     pub(super) fn new(from: Duration, to: Duration) -> Axis {
         Axis {
             segments: vec![Segment {
@@ -50,7 +50,7 @@ impl Axis {
         }
     }
 
-    /// An axis of these stretches of time with a little around each, broken between those that are far apart.
+    /// Creates an axis that covers `spans` with some padding, and has a break between spans that are far apart.
     pub(super) fn covering(mut spans: Vec<(Duration, Duration)>) -> Axis {
         spans.sort();
         let total: Duration = spans.iter().map(|(from, to)| to.saturating_sub(*from)).sum();
@@ -68,7 +68,8 @@ impl Axis {
         Axis::from_spans(&padded_spans.collect::<Vec<_>>())
     }
 
-    /// The width of a piece grows with the square root of its time: a short one beside a long one stays legible.
+    /// Creates an axis with one segment per span. A segment's width is proportional to the square root of its duration,
+    /// so a short segment stays legible next to a long segment.
     fn from_spans(spans: &[(Duration, Duration)]) -> Axis {
         let weight = |(from, to): &(Duration, Duration)| (to.saturating_sub(*from)).as_micros().isqrt().max(1);
         let total_weight: u128 = spans.iter().map(weight).sum::<u128>().max(1);
@@ -87,7 +88,8 @@ impl Axis {
         if segments.is_empty() { Axis::new(Duration::ZERO, Duration::ZERO) } else { Axis { segments } }
     }
 
-    /// Where a time stands; in a break in its middle, beyond an end at that end.
+    /// Returns the x coordinate of `time`. A time inside a break maps to the middle of the break, and a time outside
+    /// the axis maps to the nearest end.
     pub(super) fn x(&self, time: Duration) -> u64 {
         for (index, segment) in self.segments.iter().enumerate() {
             if time < segment.from {
@@ -100,12 +102,12 @@ impl Axis {
         self.segments.last().expect("an axis has a piece").right
     }
 
-    /// Whether any of `from..=to` is on one of its pieces.
+    /// Returns whether `from..=to` overlaps any segment.
     pub(super) fn overlaps(&self, from: Duration, to: Duration) -> bool {
         self.segments.iter().any(|segment| from <= segment.to && to >= segment.from)
     }
 
-    /// `From 1.000 s to 2.000 s`, or the pieces one by one.
+    /// Describes the axis as text, such as `From 1.000 s to 2.000 s`. An axis with breaks lists each segment.
     pub(super) fn describe(&self) -> String {
         let intervals: Vec<String> = self
             .segments
@@ -118,7 +120,7 @@ impl Axis {
         format!("From {}{note}.", words::format_list(&intervals))
     }
 
-    /// Grid lines from `top` to `bottom` with the time below each, and the breaks with how long each leaves out.
+    /// Renders labeled grid lines from `top` to `bottom`. Each break is labeled with the duration that it skips.
     pub(super) fn ticks(&self, top: u64, bottom: u64) -> Markup {
         html! {
             @for segment in &self.segments { (segment.ticks(top, bottom)) }
@@ -131,12 +133,12 @@ impl Axis {
         }
     }
 
-    /// How many lines the labels of the faults on this axis need.
+    /// Returns the number of text lines that the fault labels need.
     pub(super) fn label_line_count(&self, story: &ReportContext<'_>) -> u64 {
         self.layout_bands(story).iter().map(|band| band.level + 1).max().unwrap_or(0).min(MAX_LABEL_LINES)
     }
 
-    /// The faults as bands from `top` to `bottom`, each with its label in the lines at the top.
+    /// Renders each fault as a band from `top` to `bottom`, with its label at the top.
     pub(super) fn bands(&self, story: &ReportContext<'_>, top: u64, bottom: u64) -> Markup {
         let bands = self.layout_bands(story);
         html! {
@@ -154,7 +156,8 @@ impl Axis {
         }
     }
 
-    /// Where faults are shaded that have no room for a name: stretches that overlap are one.
+    /// Returns the x ranges of the effective faults beyond the first [`MAX_LABELED_BANDS`], which are shaded without a
+    /// label. Overlapping ranges are merged.
     fn unlabeled_ranges(&self, story: &ReportContext<'_>) -> Vec<(u64, u64)> {
         let visible_faults = story.faults().filter(|fault| self.overlaps(fault.from, fault.to)).skip(MAX_LABELED_BANDS);
         let mut spans: Vec<(u64, u64)> = visible_faults
@@ -216,7 +219,7 @@ impl Segment {
         }
     }
 
-    /// The least round step, in microseconds, that leaves room for its labels.
+    /// Returns the smallest round tick interval, in microseconds, that leaves enough room for the labels.
     fn tick_interval_micros(&self) -> u128 {
         let span = self.to.saturating_sub(self.from).as_micros();
         let max_ticks = u128::from((self.right - self.left) / 75).max(1);
@@ -232,6 +235,7 @@ impl Segment {
     }
 }
 
+/// The position and label of one fault's shaded band.
 struct Band {
     x: u64,
     width: u64,
@@ -242,18 +246,19 @@ struct Band {
     effective: bool,
 }
 
+/// The maximum number of text lines for fault labels.
 const MAX_LABEL_LINES: u64 = 6;
-/// So many faults are named; the others are shaded.
+/// The maximum number of labeled faults. Additional faults are only shaded.
 const MAX_LABELED_BANDS: usize = 60;
 
-/// Lines of text, in which labels are placed so that none hides another.
+/// Assigns labels to text lines so that no two labels overlap.
 #[derive(Default)]
 pub(super) struct LabelLayout {
     occupied_ranges: Vec<Vec<(u64, u64)>>,
 }
 
 impl LabelLayout {
-    /// The first line that is free from `from` to `to`, which is then taken.
+    /// Reserves the x range from `from` to `to` on the first line that has room, and returns the index of that line.
     pub(super) fn place(&mut self, from: u64, to: u64) -> u64 {
         let has_room = |line: &Vec<(u64, u64)>| line.iter().all(|&(left, right)| right + 6 <= from || to + 6 <= left);
         let line_index = self.occupied_ranges.iter().position(has_room).unwrap_or(self.occupied_ranges.len());
@@ -264,13 +269,13 @@ impl LabelLayout {
         line_index as u64
     }
 
-    /// How many lines are used.
+    /// Returns the number of lines in use.
     pub(super) fn line_count(&self) -> u64 {
         self.occupied_ranges.len() as u64
     }
 }
 
-/// About how wide a label is: a little more than it needs.
+/// Returns a slight overestimate of a label's width.
 pub(super) fn text_width(text: &str) -> u64 {
     text.chars().count() as u64 * 15 / 2
 }

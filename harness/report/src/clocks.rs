@@ -1,7 +1,7 @@
-//! How wrong clocks were: each host whose clock a fault set wrong, and by how much, on a logarithmic scale.
+//! The clock skew chart, which shows the skew of each affected host on a logarithmic scale.
 //!
-//! It is derived from the faults: a jump stays as large as it is, a drift grows, a strobe comes and goes; all end with the
-//! fault.
+//! The skew is computed from the fault schedule. A jump is a constant offset, a drift grows over time, and a strobe
+//! turns on and off. The skew returns to zero when the fault ends.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -19,15 +19,15 @@ use super::table::captioned::CaptionedTable;
 use super::words;
 
 const MAX_HOSTS: usize = 12;
-/// A lane's height, from its middle up and down.
+/// Half the height of a lane, which is the distance from its center line to either edge.
 const HALF_LANE_HEIGHT: u64 = 26;
-/// The largest error that is drawn to scale, as a power of ten of milliseconds.
+/// The largest skew that is drawn to scale is 10 to this power, in milliseconds.
 const MAX_SKEW_EXPONENT: u32 = 6;
-/// How far apart the points of a drift are at most, in milliseconds.
+/// The maximum interval between two plotted points of a drift, in milliseconds.
 const SAMPLE_INTERVAL_MS: usize = 250;
 const MAX_PULSES: u64 = 100;
 
-/// The figure and its numbers; nothing for a run in which every clock was right.
+/// Returns the chart and its data table. Returns no blocks if the run has no clock skew.
 pub(super) fn blocks(story: &ReportContext<'_>) -> Vec<Block> {
     let skews = skews_by_host(story);
     if skews.is_empty() {
@@ -48,7 +48,7 @@ pub(super) fn blocks(story: &ReportContext<'_>) -> Vec<Block> {
     )]
 }
 
-/// The faults of each host's clock.
+/// The clock skew faults of each host.
 type SkewsByHost<'s> = BTreeMap<String, Vec<(&'s Step, Skew)>>;
 
 fn skews_by_host<'s>(story: &ReportContext<'s>) -> SkewsByHost<'s> {
@@ -93,7 +93,7 @@ fn accumulated_drift_ms(ppm: i64, elapsed_ms: u64) -> i64 {
     i64::try_from(elapsed_ms).map_or(i64::MAX, |elapsed_ms| ppm.saturating_mul(elapsed_ms) / 1_000_000)
 }
 
-/// By how much a clock is ahead at a time, in milliseconds.
+/// Returns the total clock skew at `at_ms`, in milliseconds. The result is positive if the clock is ahead.
 fn skew_ms(steps: &[(&Step, Skew)], end_ms: u64, at_ms: u64) -> i64 {
     let offsets_ms = steps.iter().map(|(step, clock)| {
         let is_active = active_intervals(step, end_ms).iter().any(|(from, to)| (*from..*to).contains(&at_ms));
@@ -106,7 +106,8 @@ fn skew_ms(steps: &[(&Step, Skew)], end_ms: u64, at_ms: u64) -> i64 {
     offsets_ms.fold(0, i64::saturating_add)
 }
 
-/// The times at which a clock's error may change, and just before each, so that a jump is drawn as one.
+/// Returns the times at which to sample the skew. Each start and end of a fault is also sampled 1 ms earlier, so that a
+/// jump is drawn as a vertical edge.
 fn sample_times(steps: &[(&Step, Skew)], end_ms: u64) -> Vec<u64> {
     let mut times = BTreeSet::from([0, end_ms]);
     for (step, _) in steps {
@@ -118,7 +119,8 @@ fn sample_times(steps: &[(&Step, Skew)], end_ms: u64) -> Vec<u64> {
     times.into_iter().collect()
 }
 
-/// When a fault is there; one that comes and goes faster than can be drawn is drawn as if it stayed.
+/// Returns the intervals during which a fault is active. A fault with too many pulses to draw is treated as
+/// continuously active.
 fn active_intervals(step: &Step, end_ms: u64) -> Vec<(u64, u64)> {
     if step.pulse_count(end_ms) > MAX_PULSES {
         return vec![(step.at_ms, step.ends_ms().min(end_ms))];
@@ -155,7 +157,7 @@ fn skew_path(story: &ReportContext<'_>, axis: &Axis, steps: &[(&Step, Skew)], mi
     path
 }
 
-/// The height of an error: by the number of its digits, linear between two powers of ten.
+/// Returns the plotted height of a skew. The scale is logarithmic, with linear interpolation between powers of ten.
 fn log_height(ms: u64) -> u64 {
     let ms = ms.min(10_u64.pow(MAX_SKEW_EXPONENT));
     let Some(power) = ms.checked_ilog10() else { return 0 };

@@ -1,4 +1,5 @@
-//! The contradictions: the first in full, a few more folded, the rest counted.
+//! The report sections that present counterexamples. The first counterexample is shown in full, the next few are
+//! collapsed, and the rest are only counted.
 
 use std::collections::BTreeSet;
 
@@ -10,25 +11,25 @@ use super::story::ReportContext;
 use super::table::captioned::{CaptionedTable, MarkedRow};
 use super::{anomaly, argument, events, headline, orders, space_time, timeline, words};
 
-/// Contradictions that a report tells, the first in full.
+/// The maximum number of counterexamples in a report, including the first.
 const MAX_COUNTEREXAMPLES: usize = 5;
-/// A longer table of operations starts folded.
+/// A table of operations with more rows than this is initially collapsed.
 const MAX_EXPANDED_ROWS: usize = 6;
 const MAX_STEP_CHARS: usize = 300;
 
-/// How much is described of a contradiction.
+/// Limits on how much of a counterexample is shown.
 #[derive(Clone, Copy)]
 struct DetailLimits {
     operations: usize,
     steps: usize,
-    /// Other operations on the same objects, in the timeline.
+    /// The maximum number of other operations on the same keys in the timeline.
     other_operations: usize,
 }
 
 const FIRST_COUNTEREXAMPLE_LIMITS: DetailLimits = DetailLimits { operations: 24, steps: 30, other_operations: 100 };
 const OTHER_COUNTEREXAMPLE_LIMITS: DetailLimits = DetailLimits { operations: 12, steps: 10, other_operations: 20 };
 
-/// A contradiction, as far as it is described.
+/// A counterexample, truncated to the operations that the report shows.
 struct Counterexample<'s, 'a> {
     context: &'s ReportContext<'a>,
     checker: &'a str,
@@ -39,7 +40,7 @@ struct Counterexample<'s, 'a> {
     scope: LinkScope,
 }
 
-/// The parts that tell of contradictions; none for a run without.
+/// Returns the sections that describe the counterexamples. A run without a counterexample has no such sections.
 pub(super) fn sections(context: &ReportContext<'_>) -> Vec<Section> {
     let Some((checker, evidence)) = context.counterexample() else { return Vec::new() };
     let first = Counterexample::new(context, 1, checker, evidence, FIRST_COUNTEREXAMPLE_LIMITS);
@@ -74,7 +75,8 @@ pub(super) fn first_scope(context: &ReportContext<'_>) -> LinkScope {
     first.map(|first| first.scope).unwrap_or_default()
 }
 
-/// What the first contradiction and its argument are called: nodes may contradict one another where no client asked anything.
+/// Returns the section titles for the first counterexample and its explanation. A violation can consist of nodes that
+/// disagree, without any client operation.
 fn section_titles(evidence: &Evidence) -> [&'static str; 2] {
     if evidence.operations.is_empty() {
         return ["Violation", "Explanation"];
@@ -82,7 +84,7 @@ fn section_titles(evidence: &Evidence) -> [&'static str; 2] {
     ["Counterexample", "Explanation"]
 }
 
-/// The contradictions after the first.
+/// Returns the section for the counterexamples after the first, or `None` if there is at most one counterexample.
 fn other_violations_section(context: &ReportContext<'_>) -> Option<Section> {
     let total = context.results.evidence().count();
     if total < 2 {
@@ -121,7 +123,7 @@ impl<'s, 'a> Counterexample<'s, 'a> {
     ) -> Counterexample<'s, 'a> {
         let mut operations = operations(context, evidence);
         let total = operations.len();
-        // what can't be explained is mostly the last one
+        // The anomalous operation is usually last, so keep it even if truncation would remove it.
         let culprit = operations
             .iter()
             .skip(limits.operations)
@@ -135,7 +137,7 @@ impl<'s, 'a> Counterexample<'s, 'a> {
         Counterexample { context, checker, evidence, limits, operations, omitted, scope }
     }
 
-    /// Its table and its timeline, if it names operations.
+    /// Returns the timeline and the table of operations, or only the summary if the counterexample has no operations.
     fn overview_blocks(&self) -> Vec<Block> {
         if self.operations.is_empty() {
             return vec![Block::Text(words::truncate_to(&self.evidence.summary, MAX_STEP_CHARS))];
@@ -151,7 +153,7 @@ impl<'s, 'a> Counterexample<'s, 'a> {
         vec![Block::Figure(figure, caption), table]
     }
 
-    /// The argument, cut to what a page can hold.
+    /// Returns the steps of the explanation, truncated to the limits.
     fn steps(&self) -> Vec<String> {
         let steps = argument::explanation_steps(self.context, self.checker, self.evidence, &self.operations);
         let mut description: Vec<String> =
@@ -164,7 +166,7 @@ impl<'s, 'a> Counterexample<'s, 'a> {
     }
 }
 
-/// Returns the operations that the evidence lists, its culprit, and the supporting operations of its finding.
+/// Returns the operations that `evidence` lists, its anomalous operation, and the supporting operations of its finding.
 pub(super) fn operations<'s, 'a>(context: &'s ReportContext<'a>, evidence: &Evidence) -> Vec<&'s Operation<'a>> {
     let supporting_indices =
         anomaly::typed_finding(context, evidence).map(Finding::supporting_operations).unwrap_or_default();
@@ -173,7 +175,7 @@ pub(super) fn operations<'s, 'a>(context: &'s ReportContext<'a>, evidence: &Evid
     indices.into_iter().filter_map(|index| context.operation(index)).collect()
 }
 
-/// Their table.
+/// Returns a table with one row for each of `operations`.
 fn operations_table(evidence: &Evidence, operations: &[&Operation<'_>]) -> CaptionedTable {
     let headings = ["operation", "process", "node", "started", "completed", "request", "outcome", "result or error"];
     let mut table = CaptionedTable::new_text("Operations in the counterexample", &headings);
@@ -200,7 +202,7 @@ fn operations_table(evidence: &Evidence, operations: &[&Operation<'_>]) -> Capti
     table
 }
 
-/// `lost of "a"`.
+/// Returns the name of the anomaly and its key, such as `lost on key "a"`.
 fn anomaly_heading(evidence: &Evidence) -> String {
     match evidence.key.as_str() {
         "" => words::truncate(&evidence.anomaly),

@@ -1,4 +1,4 @@
-//! A report as a document: what is said, apart from how a page, a Markdown file or a terminal shows it.
+//! The structure and content of a report, independent of the output format (HTML, Markdown or terminal).
 
 use std::collections::BTreeSet;
 
@@ -8,11 +8,11 @@ use super::table::captioned::CaptionedTable;
 
 /// A top-level part of the report.
 pub(super) struct Chapter {
-    /// The anchor of its heading.
+    /// The HTML anchor of the chapter's heading.
     pub(super) id: &'static str,
     /// The heading.
     pub(super) title: &'static str,
-    /// Its contents.
+    /// The sections of the chapter, in order.
     pub(super) sections: Vec<Section>,
     /// Whether HTML and Markdown show only the heading until the reader opens the chapter.
     pub(super) is_folded: bool,
@@ -30,90 +30,90 @@ impl Chapter {
     }
 }
 
-/// A part of a chapter under a heading of its own.
+/// A part of a chapter that has its own heading.
 pub(super) struct Section {
-    /// The name that links to it use.
+    /// The HTML anchor of the section's heading.
     pub(super) id: &'static str,
     /// The heading.
     pub(super) title: String,
-    /// What it says.
+    /// The content of the section.
     pub(super) blocks: Vec<Block>,
-    /// Whether only some readers want it: a page shows its title alone at first.
+    /// Whether the HTML report shows only the title until the reader opens the section.
     pub(super) is_folded: bool,
 }
 
 impl Section {
-    /// A section.
+    /// Creates a section that is always visible.
     pub(super) fn new(id: &'static str, title: impl Into<String>, blocks: Vec<Block>) -> Section {
         Section { id, title: title.into(), blocks, is_folded: false }
     }
 
-    /// The same for those who look for it.
+    /// Makes the section start folded.
     pub(super) fn folded(self) -> Section {
         Section { is_folded: true, ..self }
     }
 }
 
-/// One thing that is said. In texts, `#index` names an operation.
+/// A unit of report content. In text, `#index` refers to the operation with that index.
 pub(super) enum Block {
     /// A paragraph.
     Text(String),
-    /// A remark, such as on what is left out.
+    /// A side note, for example about omitted data.
     Note(String),
-    /// Points without an order.
+    /// A bulleted list.
     List(Vec<String>),
-    /// Points in their order.
+    /// A numbered list.
     Steps(Vec<String>),
-    /// Numbers that stand out: what is counted, how many, and whether that is bad.
+    /// A row of highlighted statistics.
     Tiles(Vec<Tile>),
-    /// Rows and columns.
+    /// A table with a caption.
     Table(CaptionedTable),
-    /// A drawing and what to know to read it; only a page shows it, so a table beside it must hold the same.
+    /// A figure and its caption. Only the HTML report shows figures, so an adjacent table must contain the same data.
     Figure(Markup, String),
-    /// Something to be typed.
+    /// A shell command.
     Command(String),
-    /// A page of others, and what it is.
+    /// The text and URL of an external link.
     Link(&'static str, &'static str),
-    /// Words and what they mean.
+    /// A list of terms and their definitions.
     Terms(Vec<(String, String)>),
-    /// A part with a heading of its own.
+    /// A subsection with its own heading.
     Subsection(String, Vec<Block>),
-    /// What only some readers want: folded on a page, left out on a terminal.
+    /// Optional details, which are folded in HTML and omitted on a terminal.
     Details(String, Vec<Block>),
     /// Essential but long content: folded on a page, and shown in full on a terminal.
     LongDetails(String, Vec<Block>),
-    /// Blocks in which the operations of one contradiction can be followed.
+    /// Blocks in which references to the operations of one counterexample are rendered as links.
     Scoped(LinkScope, Vec<Block>),
 }
 
-/// A number that stands out.
+/// A highlighted statistic.
 pub(super) struct Tile {
-    /// What is counted.
+    /// The name of the statistic.
     pub(super) name: String,
-    /// How many.
+    /// The formatted value.
     pub(super) value: String,
-    /// Whether a promise is broken by its not being zero, and it is not.
+    /// Whether the value indicates a violated guarantee.
     pub(super) is_bad: bool,
 }
 
-/// The operations that can be followed in some blocks: their rows have ids that begin with the prefix.
+/// The operations that a group of blocks can link to. The HTML ID of each operation's table row starts with the prefix.
 #[derive(Clone, Default)]
 pub(super) struct LinkScope {
-    /// Unique in the report.
+    /// The prefix for HTML IDs. It is unique within the report.
     pub(super) prefix: String,
-    /// The indices of their invocations.
+    /// The invocation indices of the operations.
     pub(super) operations: BTreeSet<u64>,
 }
 
-/// A stretch of a text.
+/// A fragment of report text.
 pub(super) enum TextFragment<'t> {
-    /// Words.
+    /// Plain text.
     Text(&'t str),
-    /// `#index`: an operation.
+    /// A reference to an operation, written as `#index`.
     Operation(u64),
 }
 
-/// A text, cut at each `#index`.
+/// Splits `text` into plain text and `#index` operation references.
 pub(super) fn split_references(text: &str) -> Vec<TextFragment<'_>> {
     let mut fragments = Vec::new();
     let (mut rest, mut search_start) = (text, 0);

@@ -1,5 +1,7 @@
-//! What happened, in the order of time: the operations of the witness, the faults that hit something, what nodes logged, and the
-//! messages about the same object. A reader follows by it how the system got there.
+//! The chronological table of events that led to a violation.
+//!
+//! The table lists the counterexample's operations, the effective faults, the nodes' log lines, and the messages that
+//! mention the same keys or values.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -18,16 +20,16 @@ use super::table::captioned::{CaptionedTable, MarkedRow};
 use super::{node_states, program_cause, timeline, words};
 use crate::plan::CLIENTS;
 
-/// The longest table.
+/// The maximum number of rows in the table.
 const MAX_EVENTS: usize = 60;
-/// Of a run with no more, the table has all.
+/// If a run has at most this many operations, the table also lists the operations outside the counterexample.
 const MAX_SMALL_RUN_OPERATIONS: usize = 6;
-/// A crash loop must not fill the table.
+/// The maximum number of process exits in the table. The limit keeps a crash loop from filling the table.
 const MAX_EXITS: usize = 5;
-/// The longest text of a message.
+/// The maximum length of a message, log line or exit reason, in characters.
 const MAX_TEXT_CHARS: usize = 160;
 
-/// How much an event matters where not all have room.
+/// The priority of an event, from highest to lowest. If the table is full, low-priority events are dropped first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Priority {
     Operation,
@@ -40,7 +42,7 @@ enum Priority {
 enum Source {
     /// The client with this process number.
     Client(u64),
-    /// The start or the end of the fault of a step.
+    /// The start or end of the fault with this step ID.
     Fault { step: u32, is_end: bool },
     /// Hosts that logged the same line, or a host that exited.
     Hosts(Vec<String>),
@@ -59,7 +61,7 @@ impl fmt::Display for Source {
     }
 }
 
-/// The rows of the table that concern one node, by their index. `moments.js` reads this structure.
+/// The indices of the table rows that involve one node. `moments.js` reads this structure.
 #[derive(Debug, Default, PartialEq, Eq, Serialize)]
 struct NodeRows {
     /// The row at which each fault starts, and the row at which it ends, if the table includes the end.
@@ -92,7 +94,8 @@ impl NodeRows {
     }
 }
 
-/// Returns whether the fault of a step targets `node`. A partition without targets hits both ends of each blocked link.
+/// Returns whether the fault with this step ID affects `node`. A partition without targets affects both ends of each
+/// blocked link.
 fn fault_affects_node(story: &ReportContext<'_>, step: u32, node: &str) -> bool {
     let Some(step) = story.case.schedule.iter().find(|candidate| candidate.id == step) else { return false };
     let targets = flights::target_hosts(story, step);
@@ -103,6 +106,7 @@ fn fault_affects_node(story: &ReportContext<'_>, step: u32, node: &str) -> bool 
     story.case.cluster().hosts_with_clients().iter().any(|other| blocks(node, other) || blocks(other, node))
 }
 
+/// One row of the table.
 struct Event {
     at: Duration,
     priority: Priority,
@@ -111,7 +115,8 @@ struct Event {
     operation: Option<u64>,
 }
 
-/// The table, with each node's state at the moment that a reader chooses; `None` where no operation was asked.
+/// Returns the event table and a figure that shows each node's state at the selected event. Returns `None` if
+/// `operations` is empty.
 pub(super) fn blocks(
     story: &ReportContext<'_>,
     evidence: &Evidence,
@@ -144,7 +149,7 @@ fn to_json(value: &impl Serialize) -> String {
     serde_json::to_string(value).expect("numbers and strings serialize to JSON")
 }
 
-/// Returns the event of each row, and the table.
+/// Builds the table, and returns it together with the event for each row.
 fn build_table(
     context: &ReportContext<'_>,
     evidence: &Evidence,
@@ -162,7 +167,8 @@ fn build_table(
     events.extend(log_events(context, from, to));
     events.extend(message_events(context, terms, from, to));
     let mut order: Vec<usize> = (0..events.len()).collect();
-    // Where not all have room, those are left out first that are far from every operation and from the start of every fault.
+    // If the table is full, the events dropped first within each priority are the farthest from any operation or fault
+    // start.
     let anchor_times =
         operations.iter().flat_map(|operation| [Some(operation.invocation.time), completion_time(operation)]).flatten();
     let faults = context.faults().filter(|fault| fault.effective && (from..=to).contains(&fault.from));
@@ -196,7 +202,8 @@ fn build_table(
     Some((selected_events, table))
 }
 
-/// What is left of the main phase of a shrunk run beside the witness: no contradiction names it, but it leads there.
+/// Returns the main-phase operations of a small (shrunk) run that are not in the counterexample. The evidence does not
+/// mention these operations, but they lead to the violation.
 fn supporting_operations<'s>(
     story: &'s ReportContext<'_>,
     evidence: &'s Evidence,
@@ -216,7 +223,7 @@ fn abbreviate(text: &str) -> String {
     words::truncate(&words::strip_url_hosts(text))
 }
 
-/// That it was asked, and how it ended.
+/// Returns the events for an operation's invocation and, if present, its completion.
 fn operation_events(operation: &Operation<'_>) -> Vec<Event> {
     let index = operation.index();
     let event = |at, text| Event {
@@ -237,7 +244,7 @@ fn operation_events(operation: &Operation<'_>) -> Vec<Event> {
     std::iter::once(event(operation.invocation.time, request_text)).chain(end).collect()
 }
 
-/// The beginnings and ends of the faults that hit something before the last answer.
+/// Returns the start and end events of effective faults, up to the time `to`.
 fn fault_events(story: &ReportContext<'_>, to: Duration) -> Vec<Event> {
     let effective_faults = story.faults().filter(|fault| fault.effective && fault.from <= to);
     let events = effective_faults.flat_map(|fault| {
@@ -255,7 +262,7 @@ fn fault_events(story: &ReportContext<'_>, to: Duration) -> Vec<Event> {
     events.collect()
 }
 
-/// Returns the first few exits of processes that no fault killed.
+/// Returns the first few process exits that were not caused by a fault.
 fn exit_events(story: &ReportContext<'_>, from: Duration, to: Duration) -> Vec<Event> {
     let exits = story.recording.exits.iter().map(|exit| Event {
         at: Duration::from_millis(exit.at_ms),
@@ -271,7 +278,7 @@ fn exit_events(story: &ReportContext<'_>, from: Duration, to: Duration) -> Vec<E
 fn log_events(story: &ReportContext<'_>, from: Duration, to: Duration) -> Vec<Event> {
     let start_time = story.faults().map(|fault| fault.from).min().unwrap_or(from).min(from);
     let mut events: Vec<Event> = Vec::new();
-    // A message has a row of its own.
+    // Log lines that contain a protocol message are skipped, because messages get their own rows.
     let deployment = story.case.deployment();
     let lines = log_relevance::ranked_lines(story.case, &story.recording.log, |at| (start_time..=to).contains(&at));
     let is_message = |text| deployment.message_protocol().is_some_and(|protocol| protocol.is_message(text));
@@ -295,7 +302,7 @@ fn log_events(story: &ReportContext<'_>, from: Duration, to: Duration) -> Vec<Ev
     events
 }
 
-/// The objects and the values of the witness, as messages have them.
+/// Returns the keys and values of the counterexample, in the form in which they appear in messages.
 fn search_terms(story: &ReportContext<'_>, evidence: &Evidence, operations: &[&Operation<'_>]) -> BTreeSet<String> {
     let deployment = story.case.deployment();
     let strings_in = |value: &Value| match value.as_list() {
@@ -311,11 +318,12 @@ fn search_terms(story: &ReportContext<'_>, evidence: &Evidence, operations: &[&O
     operation_terms.chain([key]).collect()
 }
 
-/// What nodes sent one another about these, and what of it a fault touched; one that tells several the same is sent once.
+/// Returns the messages between nodes that mention any of the search terms, noting which were delayed or lost.
+/// Identical messages sent to several nodes at the same time share one row.
 fn message_events(story: &ReportContext<'_>, terms: &BTreeSet<String>, from: Duration, to: Duration) -> Vec<Event> {
     let mut events: Vec<Event> = Vec::new();
     let mut previous_key: Option<(u16, Duration, String)> = None;
-    // A single letter stands in every message.
+    // A single character would match every message.
     let terms = SearchTerms::new(terms.iter().filter(|name| name.len() > 1));
     for flight in flights::collect(story, |sent, _| sent >= from && sent <= to) {
         let endpoints = [flight.from, flight.to].map(|host_index| host(story, host_index));

@@ -1,4 +1,4 @@
-//! The trigger of a failure, based on experiments that repeat the run with one fault removed or weakened.
+//! Describes the trigger of a failure, based on experiments that repeat the run with one fault removed or weakened.
 
 use std::time::Duration;
 
@@ -31,14 +31,15 @@ pub(super) fn trigger(context: &ReportContext<'_>) -> String {
     [faults, disks_text, dead_nodes_text].into_iter().flatten().collect::<Vec<_>>().join(" ")
 }
 
-/// Names the nodes that the test stops permanently.
+/// Returns a sentence that names the nodes that the test stops permanently, or `None` if there are no such nodes.
 fn describe_dead_nodes(context: &ReportContext<'_>) -> Option<String> {
     let (dead_nodes, stop_time) = (&context.case.dead, words::format_timestamp(context.heal_time()));
     (!dead_nodes.is_empty())
         .then(|| format!("The test stopped {} permanently at {stop_time}.", words::format_list(dead_nodes)))
 }
 
-/// Of the slow disks that the run has, unless it happens with usual ones, too.
+/// Describes the run's slow disks. Returns `None` if there are no slow disks, or if the failure also occurs with normal
+/// disks.
 fn describe_slow_disks(context: &ReportContext<'_>) -> Option<String> {
     let disks = context.case.describe_slow_disks()?;
     Some(match context.results.experiments.iter().find(|experiment| experiment.change == Change::UsualDisks) {
@@ -111,19 +112,20 @@ fn describe_needed_faults(context: &ReportContext<'_>, needed_faults: &[(&Fault,
     sentences.join(" ")
 }
 
-/// What a run showed in place of the anomaly.
+/// Describes the outcome of an experiment as a clause, such as `no write is lost`.
 fn describe_outcome(context: &ReportContext<'_>, experiment: &Experiment) -> String {
     if experiment.shows {
         return "the violation still occurs".to_owned();
     }
     let anomaly = context.counterexample().map_or("stuck", |(_, evidence)| evidence.anomaly.as_str());
     match (anomaly, experiment.overall) {
-        // The experiment looked for one of them, which need not be the one of the witness.
+        // The run has several anomalies. The experiment checked for only one, which may not be the anomaly in the
+        // counterexample.
         (_, Overall::Invalid | Overall::Liveness) if Signature::all(context.case, context.results).len() > 1 => {
             "one of the violations disappears".to_owned()
         }
         (_, Overall::Unknown) => "this violation is not found".to_owned(),
-        // Who does not answer shows no loss, and rules none out.
+        // Nodes that do not respond can neither confirm nor rule out data loss.
         (_, Overall::Liveness) => "nodes fail to recover instead".to_owned(),
         (_, Overall::Invalid) => "a different violation occurs".to_owned(),
         ("lost", _) => "no write is lost".to_owned(),
@@ -136,7 +138,7 @@ fn describe_outcome(context: &ReportContext<'_>, experiment: &Experiment) -> Str
     }
 }
 
-/// Every run that was made to find out, with what it showed; `None` where none was.
+/// Returns a table of the experiments and their outcomes, or `None` if no experiments were run.
 pub(super) fn blocks(context: &ReportContext<'_>) -> Option<Vec<Block>> {
     let experiments = &context.results.experiments;
     if experiments.is_empty() {

@@ -29,7 +29,8 @@ pub(super) fn describe(story: &ReportContext<'_>, step: &Step) -> Option<FaultTe
     Some(FaultText { label, clause })
 }
 
-/// Returns the label and the clause. `subject` names the `count` hosts that the fault targets.
+/// Returns the label and the clause for a fault. `subject` is the text that names the targeted hosts, and `count` is
+/// the number of these hosts.
 #[deny(clippy::wildcard_enum_match_arm)]
 fn label_and_clause(fault: &Fault, subject: &str, count: usize) -> (String, String) {
     let verb = was_or_were(count);

@@ -1,5 +1,7 @@
-//! What would have prevented it, at what cost, and whether it does: a run that is small enough is done again on the variant that has
-//! the remedy, and nothing is recommended that fails there, too.
+//! Describes the fix for a failure and its cost, and verifies the fix.
+//!
+//! If the run is small enough, it is repeated on the variant that has the fix. The report does not recommend a variant
+//! that also fails.
 
 use netsplit_checker::Operation;
 use netsplit_runtime::catalog::DeliberateBug;
@@ -12,7 +14,8 @@ use super::words;
 use crate::judge::{Overall, check_run};
 use crate::simulate;
 
-/// Of a larger run only the command is shown: a report is to be there at once.
+/// The maximum number of operations in a run that is repeated on the fixed variant. For a larger run, the report only
+/// prints the command, so that report generation stays fast.
 const MAX_RERUN_OPERATIONS: usize = 60;
 
 /// Maximum number of variants between a buggy variant and its correct implementation.
@@ -20,13 +23,14 @@ const MAX_FIXES: usize = 4;
 
 const NOT_TESTED_MESSAGE: &str = "This fix was not tested on this run.";
 
-/// What a run came to on the variant.
+/// The result of repeating a run on the variant that has the fix.
 pub struct FixResult {
     variant: &'static str,
     overall: Overall,
-    /// What the operation answered there that can't be explained here.
+    /// The variant's response to the anomalous operation, if the operation succeeded there with a different response.
     response: Option<String>,
-    /// An operation of the witness that was acknowledged here and not there, with its error: who answers nothing contradicts nothing.
+    /// The index and error of a counterexample operation that succeeded in the original run but not on the variant.
+    /// This matters because a system can avoid a violation by not responding.
     unacknowledged: Option<(u64, String)>,
 }
 
@@ -36,12 +40,14 @@ impl FixResult {
     }
 }
 
-/// The variant that has the remedy. One that is named but not registered could not be run.
+/// Returns the name of the variant that has the fix. Returns `None` if there is no such variant or it is not
+/// registered.
 fn fixed_variant(context: &ReportContext<'_>, failure: &Failure) -> Option<&'static str> {
     failure.variant.filter(|name| context.case.has_variant(name))
 }
 
-/// The operations and the faults of this run on the variant; they are run once for a report.
+/// Returns the result of running the same operations and faults on the fixed variant. The result is computed once per
+/// report.
 fn cached_fix_result<'s>(context: &'s ReportContext<'_>, failure: &Failure) -> Option<&'s FixResult> {
     context.fix_result.get_or_init(|| run_on_fixed_variant(context, failure)).as_ref()
 }
@@ -54,7 +60,7 @@ fn run_on_fixed_variant(context: &ReportContext<'_>, failure: &Failure) -> Optio
     let case = context.case.on_variant(variant).ok()?;
     let recording = simulate::run(&case).ok()?;
     let results = check_run(&case, &recording);
-    // Programs that answer nothing break nothing, and cure nothing.
+    // If no operation succeeded, the absence of a violation is not evidence that the fix works.
     if case.settings().may_be_misconfigured && results.stats.overall.ok == 0 {
         return None;
     }
@@ -64,7 +70,8 @@ fn run_on_fixed_variant(context: &ReportContext<'_>, failure: &Failure) -> Optio
     let response = culprit.and_then(|culprit| {
         let repeated_operation = find_matching_operation(context, culprit, &operations)
             .filter(|repeated_operation| words::outcome_class(repeated_operation) == "ok")?;
-        // Where operations take longer, the old answer may be right, and would look like no cure.
+        // If operations take longer on the variant, the original response may be correct there. Reporting it would
+        // suggest that the fix failed.
         words::format_response(repeated_operation)
             .filter(|response| Some(response) != words::format_response(culprit).as_ref())
     });
@@ -79,18 +86,19 @@ fn run_on_fixed_variant(context: &ReportContext<'_>, failure: &Failure) -> Optio
     Some(FixResult { variant, overall: results.overall, response, unacknowledged })
 }
 
-/// The operation of another run of the same plan that was asked in the place of this one.
+/// Finds the operation in `candidates` that corresponds to `original`. `candidates` comes from another run of the same
+/// plan.
 fn find_matching_operation<'o, 'h>(
     context: &ReportContext<'_>,
     original: &Operation<'_>,
     candidates: &'o [Operation<'h>],
 ) -> Option<&'o Operation<'h>> {
     let is_final = |operation: &Operation<'_>| operation.invocation.time >= context.heal_time();
-    // A client whose operation has no known outcome goes on as another process.
+    // After an operation with an unknown outcome, a client continues under a new process ID.
     let client_index = |operation: &Operation<'_>| operation.process().checked_rem(context.case.scripts.len() as u64);
     let is_same_request = |other: &&Operation<'_>| {
         let (other_invocation, original_invocation) = (other.invocation, original.invocation);
-        // A final read is asked again until it is answered.
+        // A final read is retried until it succeeds.
         let has_same_origin = if is_final(original) {
             is_final(other) && other_invocation.node == original_invocation.node && words::outcome_class(other) == "ok"
         } else {
@@ -163,7 +171,7 @@ fn describe_fix_result(context: &ReportContext<'_>, fix_result: &FixResult) -> S
     }
 }
 
-/// The remedy, its cost, and how to see it.
+/// Returns the blocks that describe the fix, its cost, and the command that runs the fixed variant.
 pub(super) fn blocks(context: &ReportContext<'_>, failure: &Failure) -> Vec<Block> {
     let mut blocks = vec![Block::Text(failure.remedy.to_owned()), Block::Text(format!("Cost: {}", failure.cost))];
     let Some(variant) = fixed_variant(context, failure) else {

@@ -1,7 +1,8 @@
-//! The messages of a run as flights: when each was sent, and when it arrived, or why it did not.
+//! Reconstructs the *flights* of a run. A flight records when a message was sent, and when it arrived or why it did
+//! not.
 //!
-//! The record of the network holds bytes handed over and bytes taken. On one connection both are in the same order, so a
-//! message has arrived when as many bytes were taken as had been sent with it.
+//! The network log records only the bytes that were sent and the bytes that were delivered. A connection preserves byte
+//! order, so a message has arrived once all bytes up to its end have been delivered.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -16,42 +17,42 @@ use super::story::ReportContext;
 use super::words;
 use crate::recording::Recording;
 
-/// What became of a message.
+/// The delivery outcome of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DeliveryOutcome {
-    /// It was taken.
+    /// The message was delivered at this time.
     Arrived(Duration),
-    /// It was taken long after it should have been, after a fault between the two hosts.
+    /// The message was delivered at this time, which is much later than expected, after a fault between the two hosts.
     Held(Duration),
-    /// It was never taken, and a fault stood in its way.
+    /// The message was never delivered because of a fault.
     Lost,
-    /// It was never taken: the receiver had given up.
+    /// The message was never read because the receiver had stopped waiting for it.
     Unread,
 }
 
-/// A message, or an attempt to open a connection.
+/// A message or a connection attempt, together with its delivery outcome.
 #[derive(Clone, Debug)]
 pub struct Flight<'a> {
-    /// The sender, as a position in the record's hosts.
+    /// The sender, as an index into the recording's host list.
     pub from: u16,
-    /// The receiver, likewise.
+    /// The receiver, as an index into the recording's host list.
     pub to: u16,
-    /// When it was sent.
+    /// The time at which the message was sent.
     pub sent: Duration,
-    /// What became of it.
+    /// The delivery outcome.
     pub fate: DeliveryOutcome,
-    /// Its bytes; 0 for an attempt to open a connection.
+    /// The size of the message, or 0 for a connection attempt.
     pub(crate) size_bytes: u32,
-    /// The connection: the port of the side that opened it, and whether that is the sender.
+    /// Identifies the connection by the port of the host that opened it, and by whether that host is the sender.
     pub connection: (u16, bool),
-    /// The beginning of what it says, where that was kept.
+    /// The first bytes of the payload, if they were recorded.
     content: &'a [u8],
-    /// The messages that end in it, where its connection has a reader.
+    /// The decoded protocol messages that end in this packet. Empty if the connection has no protocol reader.
     texts: Vec<String>,
 }
 
 impl Flight<'_> {
-    /// When it was taken, if it was.
+    /// Returns the arrival time, or `None` if the message was never delivered.
     pub fn arrived(&self) -> Option<Duration> {
         match self.fate {
             DeliveryOutcome::Arrived(at) | DeliveryOutcome::Held(at) => Some(at),
@@ -59,19 +60,20 @@ impl Flight<'_> {
         }
     }
 
-    /// Whether it opens a connection.
+    /// Returns whether this flight is a connection attempt.
     pub fn is_opening(&self) -> bool {
         self.size_bytes == 0
     }
 
-    /// What it says about these objects and values, if it names one.
+    /// Returns the text of the message if it mentions any of `names`.
     pub(crate) fn text_mentioning(&self, names: &SearchTerms<'_>) -> Option<String> {
         let matching_texts: Vec<&str> =
             self.texts.iter().map(String::as_str).filter(|text| names.matches_word(text.as_bytes())).collect();
         if !matching_texts.is_empty() {
             return Some(matching_texts.join(MESSAGE_SEPARATOR));
         }
-        // A reader may leave out the part that has the name, as that of PostgreSQL does with the records of a log.
+        // A protocol reader may omit the part that contains the name. For example, the PostgreSQL reader omits WAL
+        // records.
         let has_match = if self.texts.is_empty() {
             names.matches_substring(self.content)
         } else {
@@ -80,7 +82,7 @@ impl Flight<'_> {
         has_match.then(|| self.text())
     }
 
-    /// What it says; its size where that has no form that is known.
+    /// Returns the message as readable text, or its size if the format is not recognized.
     pub fn text(&self) -> String {
         if self.is_opening() {
             return "opens a connection".to_owned();
@@ -92,8 +94,10 @@ impl Flight<'_> {
     }
 }
 
-/// Objects and values to look for, by the lengths of their names: what a lost element is recognised by has as many as the run had elements,
-/// and the run a hundred thousand messages.
+/// A set of keys and values to search for in messages.
+///
+/// The terms are grouped by length to keep the search fast. The search for a lost element can have one term for every
+/// element of the run, and a run can have 100,000 messages.
 pub(crate) struct SearchTerms<'n>(BTreeMap<usize, BTreeSet<&'n [u8]>>);
 
 impl<'n> SearchTerms<'n> {
@@ -109,7 +113,8 @@ impl<'n> SearchTerms<'n> {
         self.0.iter().any(|(length, names)| content.windows(*length).any(|window| names.contains(window)))
     }
 
-    /// `k1` is not in `k10`, nor `88` in `#PID<n1.88.0>`.
+    /// Returns whether `text` contains any term as a whole word. For example, `k1` does not match `k10`, and `88` does
+    /// not match `#PID<n1.88.0>`.
     fn matches_word(&self, text: &[u8]) -> bool {
         let is_whole_word = |offset: usize, name: &[u8]| {
             let continues_word =
@@ -125,17 +130,18 @@ impl<'n> SearchTerms<'n> {
     }
 }
 
-/// What is between several messages that were sent as one.
+/// The separator between protocol messages that were sent in one packet.
 const MESSAGE_SEPARATOR: &str = " · ";
 
-/// Beyond what its link takes, a message may be late by this without having been held.
+/// A message counts as delayed by a fault only if it exceeds the link latency by more than this margin.
 const DELAY_TOLERANCE: Duration = Duration::from_millis(20);
 
-/// The flights of one connection in one direction, each with its bytes that are not yet taken.
+/// The undelivered flights in one direction of a connection. Each entry is a flight index and the number of bytes still
+/// to be delivered.
 type InFlightQueue = VecDeque<(usize, u32)>;
 
-/// The flights that are seen, in the order of their sending; `should_include` is asked with when each was sent and
-/// taken.
+/// Returns the flights for which `should_include` returns true, in send order. `should_include` receives the send time
+/// and the arrival time.
 pub fn collect<'a>(
     story: &ReportContext<'a>,
     should_include: impl Fn(Duration, Option<Duration>) -> bool,
@@ -146,7 +152,8 @@ pub fn collect<'a>(
     flights.into_iter().map(|flight| Flight { fate: classify_outcome(story, &flight), ..flight }).collect()
 }
 
-/// Every message as a flight that arrived or did not, whatever the reason.
+/// Matches sends with deliveries and returns one flight per message. The outcomes do not take the fault schedule into
+/// account yet.
 fn match_deliveries<'a>(messages: &'a [Message], contents: &'a MessageContents) -> Vec<Flight<'a>> {
     let mut flights: Vec<Flight<'_>> = Vec::new();
     let mut in_flight: BTreeMap<(u16, u16, u16, bool), InFlightQueue> = BTreeMap::new();
@@ -163,7 +170,7 @@ fn match_deliveries<'a>(messages: &'a [Message], contents: &'a MessageContents) 
             }
             MessageEvent::Deliver => {
                 let Some(queue) = in_flight.get_mut(&connection).filter(|queue| !queue.is_empty()) else {
-                    // Bytes arrive that the record does not have, and so a reader has missed them.
+                    // The log has no send for these bytes, so the protocol reader has missed part of the stream.
                     readers.stop_decoding(message);
                     continue;
                 };
@@ -187,7 +194,8 @@ fn new_flight<'a>(message: &Message, content: &'a [u8]) -> Flight<'a> {
     }
 }
 
-/// Takes the bytes of a delivery off the flights under way; those that are complete have arrived.
+/// Subtracts a delivery's bytes from the queued flights, and calls `on_arrival` for each flight that is now fully
+/// delivered.
 fn apply_delivery(queue: &mut InFlightQueue, delivery: &Message, mut on_arrival: impl FnMut(usize, Duration)) {
     let mut bytes = delivery.size_bytes;
     while let Some((index, remaining_bytes)) = queue.front_mut() {
@@ -201,7 +209,7 @@ fn apply_delivery(queue: &mut InFlightQueue, delivery: &Message, mut on_arrival:
     }
 }
 
-/// What became of a flight, in view of the faults.
+/// Determines the outcome of a flight, taking the fault schedule into account.
 fn classify_outcome(story: &ReportContext<'_>, flight: &Flight<'_>) -> DeliveryOutcome {
     let expected_arrival = flight.sent + latency(story, flight.from, flight.to);
     let is_blocked_before = |to| is_blocked_by_fault(story, flight.from, flight.to, flight.sent, to);
@@ -210,13 +218,14 @@ fn classify_outcome(story: &ReportContext<'_>, flight: &Flight<'_>) -> DeliveryO
         Some(at) if at > expected_arrival + DELAY_TOLERANCE && is_blocked_before(at) => DeliveryOutcome::Held(at),
         Some(at) => DeliveryOutcome::Arrived(at),
         None if is_blocked_before(expected_arrival) => DeliveryOutcome::Lost,
-        // the record does not say whether an attempt succeeded; it did, as nothing stood in its way
+        // The log does not record whether a connection attempt succeeded. No fault blocked this attempt, so it
+        // succeeded.
         None if flight.is_opening() => DeliveryOutcome::Arrived(expected_arrival),
         None => DeliveryOutcome::Unread,
     }
 }
 
-/// How long a message takes from one host to another.
+/// Returns the one-way latency between two hosts.
 pub fn latency(story: &ReportContext<'_>, from: u16, to: u16) -> Duration {
     let (from, to) = (host(story, from), host(story, to));
     let connects_hosts = |a: &str, b: &str| (a, b) == (from, to) || (a, b) == (to, from);
@@ -224,7 +233,7 @@ pub fn latency(story: &ReportContext<'_>, from: u16, to: u16) -> Duration {
     Duration::from_millis(link.map_or(story.case.tick_ms, |link| link.ms))
 }
 
-/// Whether a fault cuts two hosts apart, or stops one of them, at some time of a span.
+/// Returns whether a fault blocks the link from `a` to `b`, or stops either host, at any time between `from` and `to`.
 fn is_blocked_by_fault(story: &ReportContext<'_>, a: u16, b: u16, from: Duration, to: Duration) -> bool {
     let (a, b) = (host(story, a), host(story, b));
     story.case.schedule.iter().any(|step| {
@@ -239,13 +248,14 @@ fn is_blocked_by_fault(story: &ReportContext<'_>, a: u16, b: u16, from: Duration
     })
 }
 
-/// The hosts that a fault aimed at; of a leader only the run knows who that was.
+/// Returns the hosts that a fault targeted. The recording is used if possible, because a target such as the leader is
+/// resolved only at run time.
 pub fn target_hosts(story: &ReportContext<'_>, step: &Step) -> Vec<String> {
     let impact = story.recording.impacts.get(&step.id);
     impact.map_or_else(|| step.fault.resolve_targets(None), |impact| impact.hosts.clone())
 }
 
-/// The name of a host.
+/// Returns the name of the host with this index.
 pub fn host<'a>(story: &ReportContext<'a>, index: u16) -> &'a str {
     &story.recording.record.hosts[usize::from(index)]
 }

@@ -1,4 +1,4 @@
-//! How often it happens.
+//! The report section that shows how often other seeds produce the same result.
 
 use super::document::{Block, Section};
 use super::plan_command::{CommandMatch, command};
@@ -6,7 +6,7 @@ use super::story::ReportContext;
 use super::words;
 use crate::judge::Overall;
 
-/// The part; where nobody has counted, it says how to.
+/// Returns the section. If the rate has not been measured, the section shows the command that measures it.
 pub(super) fn section(story: &ReportContext<'_>) -> Section {
     let is_valid = story.results.overall == Overall::Valid;
     let title = if is_valid { "Pass rate" } else { "Failure rate" };

@@ -1,9 +1,10 @@
-//! The words of a report, the fallacies that its faults refute, and the limits of what it says.
+//! The report's glossary, the fallacies of distributed computing that the faults disprove, and the limitations of a
+//! test run.
 
 use super::document::Block;
 use crate::registry::Registry;
 
-/// Words with their meaning here.
+/// The glossary terms and their definitions.
 const TERMS: [(&str, &str); 14] = [
     ("operation", "A client's request to a node. It consists of an invocation and at most one completion."),
     (
@@ -54,7 +55,7 @@ const TERMS: [(&str, &str); 14] = [
     ),
 ];
 
-/// What a reader must not conclude.
+/// Returns the limitations of a test run. `uses_real_programs` is true if the nodes are real programs.
 pub(super) fn limitations(uses_real_programs: bool) -> Vec<String> {
     let [check_coverage, execution_model] =
         if uses_real_programs { PROGRAM_LIMITATIONS } else { RUST_NODE_LIMITATIONS };
@@ -73,13 +74,14 @@ pub(super) fn limitations(uses_real_programs: bool) -> Vec<String> {
     sentences.map(str::to_owned).to_vec()
 }
 
-/// What is judged, and what computing is like.
+/// The limitations specific to Rust nodes: the coverage of the checks, and how execution is simulated.
 const RUST_NODE_LIMITATIONS: [&str; 2] = [
     "The checks cover the responses to clients and the state that nodes report: leaders, votes, committed \
      entries and restart counts.",
     "Time is simulated, and code takes no time to run. Slow processors and races between the threads of a node \
      are not simulated.",
 ];
+/// The limitations specific to real programs: the coverage of the checks, and how execution is simulated.
 const PROGRAM_LIMITATIONS: [&str; 2] = [
     "The checks cover the responses to clients, program crashes, and the numbers under `[monotonic]` in the \
      config file.",
@@ -87,17 +89,18 @@ const PROGRAM_LIMITATIONS: [&str; 2] = [
      looks for races between threads. Memory-ordering bugs cannot be found.",
 ];
 
-/// A belief about networks that is false (Deutsch and Gosling, Sun Microsystems, 1994–1997).
+/// A fallacy of distributed computing (Deutsch and Gosling, Sun Microsystems, 1994–1997).
 struct Fallacy {
     belief: &'static str,
     truth: &'static str,
-    /// The families of faults that refute it, by the names that `--nemesis` takes.
+    /// The fault families that disprove the fallacy, written as `--nemesis` arguments.
     refuted_by: &'static [&'static str],
-    /// The counterexample of `results/gallery` that shows what comes of the belief; empty if nothing here falls for it.
+    /// The counterexample in `results/gallery` that demonstrates the fallacy. Empty if no example system makes this
+    /// assumption.
     gallery_example: &'static str,
 }
 
-/// All eight.
+/// The eight fallacies of distributed computing.
 const FALLACIES: [Fallacy; 8] = [
     Fallacy {
         belief: "The network is reliable",
@@ -150,7 +153,7 @@ const FALLACIES: [Fallacy; 8] = [
     },
 ];
 
-/// The part: the words, then the fallacies with the faults that there are against each.
+/// Returns the glossary, followed by the fallacies and the available faults that test each fallacy.
 pub(super) fn blocks(registry: &Registry) -> Vec<Block> {
     let terms = TERMS.map(|(term, meaning)| (term.to_owned(), meaning.to_owned()));
     vec![
@@ -163,7 +166,7 @@ pub(super) fn blocks(registry: &Registry) -> Vec<Block> {
 }
 
 fn describe(fallacy: &Fallacy, registry: &Registry) -> (String, String) {
-    // a family that is named but not registered could not be run
+    // Suggest only registered fault families, because an unregistered family cannot be run.
     let registered_families = fallacy.refuted_by.iter().filter(|families| registry.nemeses_named(families).is_ok());
     let suggestions: Vec<String> = registered_families.map(|families| format!("--nemesis {families}")).collect();
     let suggestions = match (fallacy.refuted_by.is_empty(), suggestions.is_empty()) {

@@ -1,4 +1,4 @@
-//! The guarantee that a run was checked for, as the `Expected` line states it.
+//! Describes the guarantee that a run was checked for, which appears on the report's `Expected` line.
 
 use netsplit_runtime::system::Level;
 
@@ -13,7 +13,7 @@ pub(super) struct Guarantee {
     pub(super) name: String,
     /// One sentence that defines the term, without the final period.
     definition: String,
-    /// The consistency model, if the property is one.
+    /// The consistency model, or `None` if the property is not a consistency model.
     pub(super) level: Option<Level>,
 }
 
@@ -25,7 +25,8 @@ const ISOLATION: &str = "transaction isolation";
 const SERIALIZABILITY: &str = "serializability";
 const STRICT_SERIALIZABILITY: &str = "strict serializability";
 
-/// The checkers whose guarantee does not depend on the system: the checker, the guarantee's name and its meaning.
+/// The guarantees that do not depend on the system. Each entry has the checker's name, the guarantee's name and its
+/// definition.
 const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
     ("agreement", "agreement", "Two nodes never decide the same question differently"),
     ("answers", "valid responses", "Every request receives a response of the expected type"),
@@ -63,7 +64,8 @@ const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
     ("word-count", "exactly-once processing", "Every word of an accepted text is counted exactly once"),
 ];
 
-/// The built-in servers whose documentation disclaims a guarantee that netsplit checks, and these guarantees.
+/// Guarantees that netsplit checks but that a built-in server's documentation disclaims. Each entry lists the servers
+/// and then the guarantees.
 const DISCLAIMED_GUARANTEES: &[(&[&str], &[&str])] = &[
     (&["mongodb", "redis-cluster", "redis-sentinel", "redis-server-everysec"], &[DURABILITY, "linearizability"]),
     (
@@ -74,7 +76,8 @@ const DISCLAIMED_GUARANTEES: &[(&[&str], &[&str])] = &[
 ];
 
 impl Guarantee {
-    /// Returns the guarantee of the checker that failed. If no checker failed, returns that of the workload's first checker.
+    /// Returns the guarantee of the checker that failed. If no checker failed, returns the guarantee of the workload's
+    /// first checker.
     pub(super) fn for_run(story: &ReportContext<'_>) -> Guarantee {
         let level = story.case.applicable_claim().level;
         if let Some((checker, evidence)) = story.counterexample() {

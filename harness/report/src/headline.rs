@@ -9,7 +9,7 @@ use super::{anomaly, words};
 use crate::judge::{CheckerResult, Overall};
 use crate::recording::Stuck;
 
-/// The page's name.
+/// Returns the title of the HTML page.
 pub(super) fn title(story: &ReportContext<'_>) -> String {
     format!("{}: {}", story.results.overall.label(), story.run_label())
 }
@@ -38,7 +38,8 @@ pub(super) fn heading(story: &ReportContext<'_>) -> String {
     format!("{}: {outcome} {fault_condition}", story.case.system.name)
 }
 
-/// The verdict as a badge says it: what a system does under faults that it does not promise to live with breaks no promise.
+/// Returns the CSS class and the text of the verdict badge. A failure under faults that the system does not claim to
+/// tolerate is labeled as outside its guarantees.
 pub(super) fn badge(story: &ReportContext<'_>) -> (&'static str, String) {
     let overall = story.results.overall;
     if story.has_violation() && story.is_outside_guarantees() {
@@ -47,7 +48,7 @@ pub(super) fn badge(story: &ReportContext<'_>) -> (&'static str, String) {
     (overall.as_str(), overall.label().to_owned())
 }
 
-/// What was seen.
+/// Returns the `Observed` line, which summarizes the outcome of the run.
 pub(super) fn observed_line(story: &ReportContext<'_>) -> String {
     let results = story.results;
     match results.overall {
@@ -84,7 +85,7 @@ pub(super) fn describe_violation(story: &ReportContext<'_>, evidence: &Evidence)
     anomaly::description(story, evidence)
 }
 
-/// Why the verdict is what it is, checker by checker and node by node.
+/// Returns the reasons for the verdict, with one line for each checker and for each node that failed to recover.
 pub(super) fn verdict_reasons(story: &ReportContext<'_>) -> Vec<String> {
     let results = story.results;
     let mut reasons: Vec<String> = results.verdicts.iter().map(format_verdict).collect();
@@ -111,7 +112,7 @@ pub(super) fn verdict_reasons(story: &ReportContext<'_>) -> Vec<String> {
     reasons
 }
 
-/// What no heal ends, where nodes did not come back.
+/// Explains that slow disks stay slow until the end of the run. This note is shown when nodes failed to recover.
 fn slow_disk_note(disks: &str, story: &ReportContext<'_>) -> String {
     let leader_note =
         ". A leader that waits for its disk sends its heartbeats late, so it can lose its leadership repeatedly";
@@ -119,7 +120,7 @@ fn slow_disk_note(disks: &str, story: &ReportContext<'_>) -> String {
     format!("Slow disks are never healed: {disks} until the end of the run{leader_note}.")
 }
 
-/// A checker's answer in a few words.
+/// Formats a checker's verdict as one sentence.
 fn format_verdict(result: &CheckerResult) -> String {
     let description = match &result.verdict {
         Verdict::Valid { vacuous: None } => "valid".to_owned(),
@@ -139,7 +140,8 @@ fn format_verdict(result: &CheckerResult) -> String {
     format!("Checker {}: {description}.", result.checker)
 }
 
-/// Room for the end of a process: what it was asked last, and why it ended.
+/// The maximum length of a failure reason, in characters. It leaves room for a process's last request and the reason
+/// for its exit.
 pub(super) const MAX_REASON_CHARS: usize = 300;
 
 fn describe_stuck_node(stuck: &Stuck) -> String {

@@ -1,4 +1,4 @@
-//! Latency over time on a logarithmic scale: every operation as a dot, and the quantiles as lines.
+//! The latency chart, which plots operations as dots and percentiles as lines on a logarithmic scale.
 
 use std::fmt::Write;
 use std::time::Duration;
@@ -13,12 +13,13 @@ use super::story::ReportContext;
 use super::table::captioned::CaptionedTable;
 use super::words;
 
+/// The maximum number of dots. The operations of a larger run are sampled.
 const MAX_DOTS: usize = 2500;
 
-/// The quantiles that are drawn, in hundredths.
+/// The percentiles that are plotted.
 const PERCENTILES: [usize; 3] = [50, 95, 99];
 
-/// The figure and its numbers.
+/// Returns the chart and its data table. Returns no blocks if no operation completed.
 pub(super) fn blocks(story: &ReportContext<'_>) -> Vec<Block> {
     let completed_count = story.operations.iter().filter(|operation| operation.completion.is_some()).count();
     if completed_count == 0 {
@@ -42,7 +43,8 @@ fn operation_latency(operation: &Operation<'_>) -> Option<Duration> {
     Some(operation.completion?.time.saturating_sub(operation.invocation.time))
 }
 
-/// The quantiles of what was answered in each stretch of time that saw an answer (nearest rank).
+/// Returns the latency percentiles of the successful operations in each time bucket, using the nearest-rank method.
+/// Buckets without a successful operation are skipped.
 fn quantiles(buckets: &Buckets<'_, '_>) -> Vec<(Duration, [Duration; 3])> {
     let per_bucket = buckets.iter().filter_map(|(from, operations)| {
         let ok_operations = operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
@@ -89,7 +91,8 @@ fn render_chart(story: &ReportContext<'_>, buckets: &Buckets<'_, '_>, sample_str
     render_run_chart(story, &axis, bottom, "latency", "Latency over time", &plot)
 }
 
-/// All dots of a class as one path of points: a tenth of the bytes that circles would take.
+/// Returns all dots of one outcome class as a single SVG path. A path is about a tenth of the size of separate `circle`
+/// elements.
 fn dots_path(
     story: &ReportContext<'_>,
     axis: &Axis,
@@ -108,7 +111,8 @@ fn dots_path(
     path
 }
 
-/// A step for each stretch of time, and a gap where nothing was answered.
+/// Returns the SVG path for one percentile. The path has one horizontal step per time bucket, and a gap for buckets
+/// without a successful operation.
 fn percentile_path(
     axis: &Axis,
     width: Duration,
@@ -132,18 +136,19 @@ fn percentile_path(
     path
 }
 
-/// How many powers of ten, from a millisecond on, hold `max_latency`.
+/// Returns the number of powers of ten, starting at 1 ms, that the y axis needs to cover `max_latency`.
 fn decade_count(max_latency: Duration) -> u64 {
     (1..9).find(|&decade| max_latency.as_millis() <= 10_u128.pow(decade)).unwrap_or(9).into()
 }
 
-/// The logarithm by integer arithmetic, so that it is the same everywhere: linear between the powers of two.
+/// Returns the height of a latency on the logarithmic scale. The logarithm is interpolated linearly between powers of
+/// two, using integer arithmetic so that the result is the same on every platform.
 fn log_height(latency: Duration, decades: u64) -> u64 {
     let micros = latency.as_micros().clamp(1000, 1_000_000_000_000);
     let scaled = micros * 1024 / 1000;
     let power = u64::from(scaled.ilog2()) - 10;
     let fraction = u64::try_from((scaled << 10 >> (power + 10)) - 1024).expect("the fraction is below 1024");
-    // a power of ten is 3.3219 powers of two
+    // One power of ten equals 3.3219 powers of two, and 3.3219 * 1024 is about 3402.
     ((power * 1024 + fraction) * PLOT_HEIGHT / (decades * 3402)).min(PLOT_HEIGHT)
 }
 

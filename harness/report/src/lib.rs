@@ -1,23 +1,24 @@
-//! Reports: what was promised, what was seen, and why that is so, as one offline page, as Markdown, and on a terminal.
+//! Renders the report for a run as a self-contained HTML page, as Markdown or as terminal output. A report explains the
+//! expected behavior, the observed behavior and the cause.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`story`], [`headline`], [`summary`] | the run as a report tells it, its title, and the summary below the title |
-//! | [`guarantee`], [`fault_text`] | the guarantee that was checked, and the faults in standard terms |
-//! | [`document`], [`table`] | what is said, apart from how it is shown |
-//! | [`outline`] | which parts there are, in which order |
-//! | [`plan_command`] | the command that draws the run's plan |
-//! | [`anomaly`], [`counterexample`], [`argument`], [`orders`], [`events`], [`mechanism`], [`model`], [`fixes`], [`frequency`], [`statistics`], [`run_setup`], [`glossary`] | the parts |
-//! | [`fault_analysis`], [`value_trace`] | what it takes, by the runs that were made to find out; what became of the value that is missing |
-//! | [`step_conditions`], [`unclaimed_faults`] | which story is that of this run |
-//! | [`axis`], [`timeline`], [`flights`], [`space_time`], [`log_marks`], [`rates`], [`latency`], [`availability`], [`clocks`], [`agreement`] | the figures |
-//! | [`readers`] | what the messages of real programs say |
-//! | [`program_log`], [`log_relevance`] | how the lines that they log are shown, and which of them |
-//! | [`page`], [`markdown`], [`terminal`] | the three forms |
+//! | [`story`], [`headline`], [`summary`] | Provide the report's view of the run, the title and the summary. |
+//! | [`guarantee`], [`fault_text`] | Describe the checked guarantee and the faults. |
+//! | [`document`], [`table`] | Represent report content independently of the output format. |
+//! | [`outline`] | Defines the order of chapters and sections. |
+//! | [`plan_command`] | Reconstructs the command that generates the run's plan. |
+//! | [`anomaly`], [`counterexample`], [`argument`], [`orders`], [`events`], [`mechanism`], [`model`], [`fixes`], [`frequency`], [`statistics`], [`run_setup`], [`glossary`] | Build the individual sections. |
+//! | [`fault_analysis`] | Shows which faults the failure needs, based on additional runs. |
+//! | [`value_trace`] | Traces a missing value through the nodes. |
+//! | [`step_conditions`], [`unclaimed_faults`] | Select the failure mode that matches the run. |
+//! | [`axis`], [`timeline`], [`flights`], [`space_time`], [`log_marks`], [`rates`], [`latency`], [`availability`], [`clocks`], [`agreement`] | Draw the figures. |
+//! | [`readers`] | Decodes the network messages of real programs. |
+//! | [`program_log`], [`log_relevance`] | Format and rank the log lines of real programs. |
+//! | [`page`], [`markdown`], [`terminal`] | Render the three output formats. |
 //!
-//! All are pure functions of the run: the same run gives the same bytes. Everything that comes from a history is
-//! hostile
-//! until it is escaped, which `maud` does for HTML and SVG, and [`markdown`] and [`terminal`] for themselves.
+//! Rendering is deterministic: the same run always produces the same bytes. All data from a history is untrusted and
+//! must be escaped. `maud` escapes HTML and SVG, while [`markdown`] and [`terminal`] do their own escaping.
 
 pub mod layout;
 
@@ -94,33 +95,34 @@ pub use terminal::TerminalOptions;
 pub use terminal::verdict_style;
 pub use words::count;
 
-/// Its name in version 0.1.0.
+/// The name of [`Frequency`] in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "renamed to `Frequency`")]
 pub type Often = Frequency;
 
-/// A run that is to be described.
+/// The inputs needed to render the report for a run.
 #[derive(Clone, Copy)]
 pub struct Report<'a> {
-    /// What was to be done.
+    /// The test case, which contains the plan for the run.
     pub case: &'a Case,
-    /// What happened. Without a record of messages, there is no diagram of them.
+    /// The recording of the run. If it has no message log, the report omits the message diagram.
     pub recording: &'a Recording,
-    /// How it was judged.
+    /// The results of the checkers.
     pub results: &'a Results,
-    /// The command that does the run again.
+    /// The command that replays the run.
     pub replay: &'a str,
-    /// How often it happens, where that was counted.
+    /// How often other seeds produce the same result, if this was measured.
     pub frequency: Option<Frequency>,
 }
 
 impl Report<'_> {
-    /// As one HTML file that needs neither a network nor JavaScript, of at most half a megabyte.
+    /// Renders the report as a single HTML file of at most 0.5 MB. The file needs neither network access nor
+    /// JavaScript.
     pub fn html(&self) -> String {
         page::html(&ReportContext::new(self))
     }
 
-    /// Returns the page and the Markdown for `directory`. `frequency_command` is the command that measured the
-    /// frequency.
+    /// Returns the HTML and Markdown reports to be stored in `directory`. `frequency_command` is the command that
+    /// measured the frequency.
     #[doc(hidden)]
     pub fn files(&self, directory: &Path, frequency_command: Option<&str>) -> (String, String) {
         let mut story = ReportContext::new(self);
@@ -128,12 +130,14 @@ impl Report<'_> {
         (page::html(&story), markdown::markdown(&story))
     }
 
-    /// For issues: without the figures, whose numbers it has as tables.
+    /// Renders the report as Markdown, for use in an issue tracker. Figures are omitted, but their data appears in
+    /// tables.
     pub fn markdown(&self) -> String {
         markdown::markdown(&ReportContext::new(self))
     }
 
-    /// What was promised, what happened, why, and what cures it: a word, and a sentence or a few.
+    /// Returns the summary as pairs of a label and a short text. The summary covers the expected behavior, the observed
+    /// behavior, the cause and the fix.
     #[doc(hidden)]
     pub fn summary(&self) -> Vec<(&'static str, String)> {
         summary::lines(&ReportContext::new(self))
@@ -145,7 +149,7 @@ impl Report<'_> {
         headline::heading(&ReportContext::new(self))
     }
 
-    /// For a terminal: without the figures, and without what only some readers want.
+    /// Renders the report for a terminal, without figures or optional details.
     pub fn terminal(&self, paper: TerminalOptions) -> String {
         terminal::render(&ReportContext::new(self), paper)
     }

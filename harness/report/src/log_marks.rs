@@ -1,5 +1,6 @@
-//! What nodes logged, as marks on their lines of the space-time diagram. A mark is always there; its text stands below it where there
-//! is room, and in the table of events in any case.
+//! Draws log lines as marks on each node's line in the space-time diagram.
+//!
+//! The text appears below a mark only if there is room. The event table shows the text in either case.
 
 use std::time::Duration;
 
@@ -10,29 +11,29 @@ use super::log_relevance::{self, RankedLine, Relevance};
 use super::story::ReportContext;
 use super::words;
 
-/// So many marks are drawn: a node that logs without end would hide its messages.
+/// The maximum number of marks. Without a limit, the marks of a verbose node would hide its messages.
 const MAX_MARKS: usize = 80;
 const MAX_LABEL_CHARS: usize = 44;
 
-/// A line of a log.
+/// A log line to be marked in the diagram.
 pub(super) struct Mark<'s> {
     host: &'s str,
     at: Duration,
     text: String,
 }
 
-/// Those on the axis.
+/// Returns the marks for the most relevant log lines that fall on `axis`.
 pub(super) fn marks<'s>(story: &ReportContext<'s>, axis: &Axis) -> Vec<Mark<'s>> {
     let mut entries = log_relevance::ranked_lines(story.case, &story.recording.log, |at| axis.overlaps(at, at));
     entries.retain(|entry| entry.relevance != Relevance::Routine);
-    // Labels are placed in this order, too.
+    // Labels are also placed in this order, so the most relevant lines get a label first.
     entries.sort_by_key(|entry| entry.relevance);
     let mark =
         |RankedLine { line, text, .. }| Mark { host: line.host, at: line.at, text: words::strip_url_hosts(&text) };
     entries.into_iter().take(MAX_MARKS).map(mark).collect()
 }
 
-/// Those of a host, on its line.
+/// Renders the marks of `host` on its line at height `y`.
 pub(super) fn render_marks(marks: &[Mark<'_>], axis: &Axis, host: &str, y: u64) -> Markup {
     let mut label_layout = LabelLayout::default();
     html! {

@@ -1,5 +1,7 @@
-//! Which lines of a log a reader needs first. A real server prints dozens at each start, and repeats a complaint for as long as a cut lasts:
-//! the one line that tells of an election must not be left out for them.
+//! Ranks log lines by relevance.
+//!
+//! A real server prints dozens of lines at every startup, and repeats the same error for as long as a partition lasts.
+//! These lines must not crowd out an important line, such as the result of an election.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,38 +11,39 @@ use super::program_log;
 use crate::plan::case::Case;
 use crate::recording::log;
 
-/// Beginnings of the words by which servers tell who leads.
+/// Prefixes of words that servers use to report leadership changes.
 const ROLE_PREFIXES: &[&str] = &["elect", "failover", "leader", "master", "primary", "promot", "stepdown", "stepping"];
 
-/// And of those by which they tell what went wrong, or what they gave up.
+/// Prefixes of words that servers use to report errors or discarded data.
 const ERROR_PREFIXES: &[&str] =
     &["corrupt", "discard", "err", "exception", "fail", "fatal", "lost", "panic", "rollback", "truncat", "warn", "wrn"];
 
-/// What a node says in the same words more often than this is nothing new.
+/// A line loses its elevated rank after the same node has logged it this many times.
 const MAX_REPEATS: usize = 3;
 
-/// How much a line matters, the most first.
+/// The relevance of a log line, from highest to lowest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Relevance {
-    /// It is about who leads.
+    /// The line is about leadership.
     Role,
-    /// It is about something that went wrong.
+    /// The line reports an error or a warning.
     Problem,
-    /// Any other. So are all lines of nodes that are no programs: these log only what matters.
+    /// Any other line. All lines of nodes that are not real programs have this rank, because these nodes log only
+    /// relevant events.
     Other,
-    /// The same was logged before anything had happened: a banner, a setting.
+    /// The same line was logged before the workload started. Examples are banners and settings.
     Routine,
 }
 
-/// A line as a report shows it.
+/// A log line with its display text and relevance.
 pub(super) struct RankedLine<'l> {
     pub(super) line: log::Line<'l>,
-    /// See [`program_log::format_line`].
+    /// The display text, as returned by [`program_log::format_line`].
     pub(super) text: Cow<'l, str>,
     pub(super) relevance: Relevance,
 }
 
-/// The lines of `log` whose time `should_include`.
+/// Ranks and returns the lines of `log` whose timestamp satisfies `should_include`.
 pub(super) fn ranked_lines<'l>(
     case: &Case,
     log: &'l str,
@@ -62,7 +65,8 @@ pub(super) fn ranked_lines<'l>(
         let occurrences = occurrences.entry((line.host, pattern)).or_default();
         *occurrences += 1;
         let relevance = match (*occurrences <= MAX_REPEATS, is_routine) {
-            // The first election is told in the words of all later ones.
+            // Leadership lines are never routine, because the initial election uses the same wording as later
+            // elections.
             (true, _) if has_word_with_prefix(ROLE_PREFIXES, &text) => Relevance::Role,
             (_, true) => Relevance::Routine,
             (true, false) if has_word_with_prefix(ERROR_PREFIXES, &text) => Relevance::Problem,
@@ -73,7 +77,7 @@ pub(super) fn ranked_lines<'l>(
     entries.collect()
 }
 
-/// A line without what differs from one time to the next: its words that have no digit.
+/// Removes all words that contain a digit, so that repetitions of a line compare equal.
 fn line_pattern(text: &str) -> String {
     text.split_whitespace().filter(|word| !word.contains(|c: char| c.is_ascii_digit())).collect::<Vec<_>>().join(" ")
 }

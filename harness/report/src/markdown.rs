@@ -1,4 +1,4 @@
-//! The report as Markdown, for issues and terminals.
+//! Renders the report as Markdown, for issue trackers and terminals.
 
 use netsplit_checker::escape::is_unprintable;
 
@@ -8,7 +8,7 @@ use super::table::captioned::CaptionedTable;
 use super::{headline, outline, summary};
 use crate::untrusted;
 
-/// The whole text.
+/// Renders the complete report as Markdown.
 pub(super) fn markdown(story: &ReportContext<'_>) -> String {
     let mut out = MarkdownWriter::default();
     out.paragraph(&format!("# {}", escaped(&headline::heading(story))));
@@ -35,7 +35,7 @@ pub(super) fn markdown(story: &ReportContext<'_>) -> String {
     out.0
 }
 
-/// Paragraphs with an empty line between them.
+/// Builds Markdown text from paragraphs that are separated by blank lines.
 #[derive(Default)]
 struct MarkdownWriter(String);
 
@@ -73,7 +73,7 @@ impl MarkdownWriter {
                 self.paragraph(&description.collect::<Vec<_>>().join(" · "));
             }
             Block::Table(table) => self.table(table),
-            // its numbers are in a table beside it
+            // An adjacent table contains the figure's data.
             Block::Figure(..) => {}
             Block::Command(command) => {
                 let command = untrusted::escape_for_terminal(command);
@@ -113,7 +113,8 @@ impl MarkdownWriter {
     }
 }
 
-/// Text that no Markdown reader takes for markup; a mention, a link or a table's end among it.
+/// Escapes `text` so that a Markdown renderer does not interpret any of it as markup, such as a mention, a link or a
+/// table delimiter.
 pub fn escaped(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
@@ -122,7 +123,7 @@ pub fn escaped(text: &str) -> String {
             '<' => out.push_str("&lt;"),
             '>' => out.push_str("&gt;"),
             '\\' | '`' | '*' | '_' | '[' | ']' | '|' | '~' => out.extend(['\\', c]),
-            // an issue tracker makes links of these
+            // Issue trackers turn `#` and `@` into links.
             '#' => out.push_str("&#35;"),
             '@' => out.push_str("&#64;"),
             c if c.is_control() => out.push(' '),

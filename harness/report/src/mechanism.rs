@@ -1,4 +1,5 @@
-//! How the system's mechanism led there, by a way that needs only faults of this run.
+//! The report section that explains how the system's design led to the failure, using only faults that occurred in the
+//! run.
 
 use std::collections::BTreeSet;
 
@@ -10,15 +11,15 @@ use super::story::ReportContext;
 use super::{fixes, step_conditions, unclaimed_faults};
 use crate::judge::Overall;
 
-/// A way from the rules of a system to what its run shows.
+/// A failure mode of the system that explains the run's result.
 pub(super) struct Cause {
-    /// As the system tells it.
+    /// The failure mode from the system's description.
     pub(super) failure: &'static Failure,
-    /// Its steps, without the faults that did not happen here.
+    /// The steps of the failure mode, without references to faults that did not occur in this run.
     pub(super) steps: Vec<String>,
 }
 
-/// The part; `None` for a system that has no story.
+/// Returns the section, or `None` if the system does not describe its design.
 pub(super) fn section(story: &ReportContext<'_>) -> Option<Section> {
     let system = story.case.system;
     let description = &system.story;
@@ -49,7 +50,7 @@ pub(super) fn section(story: &ReportContext<'_>) -> Option<Section> {
     Some(Section::new("mechanism", "Why this design fails", blocks))
 }
 
-/// The first way that needs no fault but those of the run, if there is one.
+/// Returns the first failure mode that requires only faults that occurred in the run.
 pub(super) fn find_cause(story: &ReportContext<'_>) -> Option<Cause> {
     let mut injected_families: BTreeSet<&str> = story.case.schedule.iter().map(|step| step.fault.family()).collect();
     if !story.case.dead.is_empty() {
@@ -62,7 +63,7 @@ pub(super) fn find_cause(story: &ReportContext<'_>) -> Option<Cause> {
     })
 }
 
-/// Returns the deliberate bug of a buggy variant whose run has a violation.
+/// Returns the deliberate bug if the system is a buggy variant and the run has a violation.
 pub(super) fn deliberate_bug(story: &ReportContext<'_>) -> Option<&'static DeliberateBug> {
     let system = story.case.system;
     let is_buggy = system.claims.iter().any(|claim| claim.weakened);
@@ -72,17 +73,17 @@ pub(super) fn deliberate_bug(story: &ReportContext<'_>) -> Option<&'static Delib
     DeliberateBug::for_system(system.name).filter(|_| applies)
 }
 
-/// All ways that are described, the likeliest first.
+/// Returns the candidate failure modes, most likely first.
 fn candidate_failures(story: &ReportContext<'_>) -> Vec<&'static Failure> {
     let generic_failures = unclaimed_faults::matching_failures(story);
     let Some((_, evidence)) = story.counterexample() else {
-        // Nothing contradicts what was promised; nodes may have failed to come back all the same.
+        // No guarantee was violated, but nodes may still have failed to recover.
         return if story.results.overall == Overall::Liveness { generic_failures } else { Vec::new() };
     };
     let system = story.case.system;
     let system_failures = system.story.explanations(&evidence.anomaly);
     let duplication_failures = unclaimed_faults::duplication_failure(story).into_iter();
-    // What a weakened variant shows comes of the rule that it leaves out.
+    // For a buggy variant, the deliberate bug is a more likely cause than a generic failure mode.
     if system.claims.iter().any(|claim| claim.weakened) {
         duplication_failures.chain(system_failures).chain(generic_failures).collect()
     } else {
@@ -90,7 +91,7 @@ fn candidate_failures(story: &ReportContext<'_>) -> Vec<&'static Failure> {
     }
 }
 
-/// What holds a system up, where nothing went wrong.
+/// Builds the section for a run without a counterexample. The section explains how the system works.
 fn design_section(story: &ReportContext<'_>, mut blocks: Vec<Block>) -> Section {
     let is_buggy = story.case.applicable_claim().weakened;
     let guarantee_held = story.results.overall == Overall::Valid && !is_buggy;

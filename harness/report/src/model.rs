@@ -1,4 +1,5 @@
-//! The consistency model that was promised, where it stands among the others, and where to read on.
+//! The report section that defines the checked consistency model, compares it with other models, and links to further
+//! reading.
 
 use netsplit_runtime::system::Level;
 
@@ -7,13 +8,13 @@ use super::guarantee::Guarantee;
 use super::story::ReportContext;
 use super::words;
 
-/// The page that has them all.
+/// The URL of Jepsen's overview of consistency models.
 pub(super) const MODELS_URL: &str = "https://jepsen.io/consistency";
 
-/// What keeps one of these models keeps those after it, too.
+/// The single-object consistency models, from strongest to weakest. Each model implies all later models.
 const MODEL_HIERARCHY: [Level; 4] = [Level::Linearizable, Level::Sequential, Level::Causal, Level::Fifo];
 
-/// The part; `None` where no model is judged.
+/// Returns the section, or `None` if the checked guarantee is not a consistency model.
 pub(super) fn section(story: &ReportContext<'_>) -> Option<Section> {
     let level = Guarantee::for_run(story).level?;
     let name = name(level);
@@ -67,7 +68,7 @@ pub(super) fn definition(level: Level) -> &'static str {
     }
 }
 
-/// Where a model stands that has no place in that row.
+/// Compares a model with related models. Returns `None` for the models in [`MODEL_HIERARCHY`].
 fn comparison_note(level: Level) -> Option<&'static str> {
     match level {
         Level::Linearizable | Level::Sequential | Level::Causal | Level::Fifo => None,

@@ -1,4 +1,5 @@
-//! What each node said of itself at the moments of a report: its role, and what it held of the objects of the witness.
+//! Collects the state that each node reported at given times: its role, and its stored values for the keys in the
+//! counterexample.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,26 +10,27 @@ use netsplit_runtime::node::monitor::states::StateChange;
 use super::story::ReportContext;
 use super::words;
 
-/// What the columns say; one in which no node ever says anything is left out.
+/// The column headings. A column is omitted if no node ever reports a value for it.
 const COLUMNS: [&str; 2] = ["role", "stored value"];
 
-/// From the moment of this number on: the text of each column.
+/// A state change: the index of the first timestamp at which the state applies, and the text of each column.
 pub(super) type Change = (usize, Vec<String>);
 
-/// The states of a run's nodes from moment to moment.
+/// The states of all nodes over time.
 pub(super) struct States {
     pub(super) headings: Vec<&'static str>,
-    /// Every node, and Redis if there is one, with what changed of it.
+    /// The state changes of each node, including Redis if the system uses it.
     pub(super) nodes: Vec<(String, Vec<Change>)>,
 }
 
-/// What is known of a node while its states are read.
+/// The current state of a node while its state reports are replayed.
 #[derive(Default)]
 struct CurrentState<'r> {
     role: &'r str,
     stored_values: BTreeMap<&'r str, &'r str>,
 }
 
+/// Returns the state of each node at each of the given times. Only the keys in `names` are included.
 pub(super) fn states_at(story: &ReportContext<'_>, names: &BTreeSet<String>, times: &[Duration]) -> States {
     let nodes = story.case.nodes.iter().map(String::as_str);
     let redis = story.case.system.redis.map(|_| REDIS);
@@ -66,7 +68,7 @@ fn state_changes(story: &ReportContext<'_>, node: &str, names: &BTreeSet<String>
     changes
 }
 
-/// Whether a key is that of an object, or one that Redis has for it, such as `redirects:a`.
+/// Returns whether `key` is in `names`, either directly or after removing a Redis key prefix, as in `redirects:a`.
 fn is_relevant_key(names: &BTreeSet<String>, key: &str) -> bool {
     names.contains(key) || key.split_once(':').is_some_and(|(_, name)| names.contains(name))
 }

@@ -1,6 +1,8 @@
-//! Every order in which the operations of the witness could have taken effect, and what speaks against each: the reader's own try.
+//! Lists every order in which the counterexample's operations could have taken effect, and explains why each order is
+//! invalid. The reader can try the orders interactively.
 //!
-//! An order speaks for itself: its operations, asked one after another in it, are a history, which the checker of the run judges.
+//! To test an order, this module runs the run's checker on a history in which the operations execute sequentially in
+//! that order.
 
 use std::time::Duration;
 
@@ -14,19 +16,22 @@ use super::story::ReportContext;
 use super::table::captioned::CaptionedTable;
 use super::words;
 
-/// Four operations have 24 orders; more than that nobody tries.
+/// The maximum number of operations to permute. Four operations already have 24 orders, and a reader would not try
+/// more.
 const MAX_OPERATIONS: usize = 4;
 
-/// These say that nobody wrote what was read. A witness need not have every write that its reads show, so here that may be false.
+/// Anomalies that mean that a read returned a value that was never written. A counterexample may omit writes that its
+/// reads observed, so these anomalies can be false positives here.
 const MISSING_WRITE_ANOMALIES: &[&str] = &["garbage-read", "never-written", "phantom", "thin-air-read", "unexpected"];
 
-/// An order, by places in the list of operations, and what contradicts it.
+/// An order of the operations, given as indices into the operation list, and the reason why the order is invalid.
 struct Order {
     indices: Vec<usize>,
     rejection_reason: String,
 }
 
-/// The orders to be tried, and all of them as a table; `None` where the order alone does not contradict the answers.
+/// Returns the interactive figure and a table of all orders. Returns `None` if ordering alone does not explain the
+/// violation.
 pub(super) fn blocks(story: &ReportContext<'_>, checker: &str, operations: &[&Operation<'_>]) -> Option<Vec<Block>> {
     let is_applicable = (2..=MAX_OPERATIONS).contains(&operations.len())
         && story.case.applicable_claim().level == Level::Linearizable
@@ -61,7 +66,7 @@ pub(super) fn blocks(story: &ReportContext<'_>, checker: &str, operations: &[&Op
     ])
 }
 
-/// What contradicts this order; `None` if nothing does.
+/// Returns the reason why this order is invalid, or `None` if no reason is found.
 fn explain_rejection(checker: &dyn Checker, operations: &[&Operation<'_>], indices: &[usize]) -> Option<String> {
     let ordered_operations: Vec<&Operation<'_>> = indices.iter().map(|&index| operations[index]).collect();
     for (position, earlier) in ordered_operations.iter().enumerate() {
@@ -75,15 +80,17 @@ fn explain_rejection(checker: &dyn Checker, operations: &[&Operation<'_>], indic
     evidence.iter().find_map(|evidence| describe_evidence(&ordered_operations, evidence))
 }
 
-/// The history in which each was asked when the one before it had been answered.
+/// Builds a history in which each operation starts after the previous operation has completed.
 fn sequential_history(operations: &[&Operation<'_>]) -> History {
     let events = operations.iter().flat_map(|operation| [Some(operation.invocation), operation.completion]).flatten();
     let renumber = |(index, event): (u64, &Event)| Event { index, time: Duration::from_millis(index), ..event.clone() };
     History { events: (0..).zip(events).map(renumber).collect() }
 }
 
-/// The evidence, in which operations have the names that they have in the run; `None` if it may be false of the run.
+/// Describes the evidence, using the operation indices of the original run. Returns `None` if the evidence may not
+/// apply to the full run.
 fn describe_evidence(operations: &[&Operation<'_>], evidence: &Evidence) -> Option<String> {
+    // Each operation has exactly two events in the sequential history.
     let original_operation = |index: u64| usize::try_from(index / 2).ok().and_then(|position| operations.get(position));
     if MISSING_WRITE_ANOMALIES.contains(&evidence.anomaly.as_str()) {
         return None;
@@ -110,7 +117,7 @@ fn describe_evidence(operations: &[&Operation<'_>], evidence: &Evidence) -> Opti
     })
 }
 
-/// All orders of so many, beginning with the one that they have.
+/// Returns all permutations of `0..count`, starting with the identity.
 fn permutations(count: usize) -> Vec<Vec<usize>> {
     let mut orders = vec![Vec::new()];
     for _ in 0..count {
@@ -123,7 +130,7 @@ fn permutations(count: usize) -> Vec<Vec<usize>> {
     orders
 }
 
-/// The operations in a list whose order the reader changes; the page's script shows it.
+/// Renders the operations as a list that the reader can reorder. The list is hidden until the page's script shows it.
 fn render_order_picker(operations: &[&Operation<'_>], orders: &[Order]) -> Markup {
     html! {
         div.orders hidden {

@@ -1,4 +1,4 @@
-//! The chapters and sections of a report, in order.
+//! Defines the chapters and sections of a report, and their order.
 
 use super::document::{Block, Chapter, Section};
 use super::story::ReportContext;
@@ -7,7 +7,8 @@ use super::{
     model, rates, run_setup, statistics,
 };
 
-/// Returns everything below the summary. Only the first chapter and the replay command are unfolded.
+/// Returns all chapters that follow the summary. Only the first chapter and the chapter with the replay command start
+/// unfolded.
 pub(super) fn chapters(story: &ReportContext<'_>) -> Vec<Chapter> {
     let verdicts = Section::new("verdicts", "Checker results", vec![Block::List(headline::verdict_reasons(story))]);
     let charts = Section::new("overview", "Charts of the whole run", chart_blocks(story));

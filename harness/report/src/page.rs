@@ -1,4 +1,5 @@
-//! The report as a page: one file that loads nothing, reads without JavaScript, and reads better with it.
+//! Renders the report as a single HTML file that loads no external resources. JavaScript is optional and adds
+//! interactive features.
 
 use maud::{Markup, html};
 
@@ -9,11 +10,11 @@ use super::table::captioned::CaptionedTable;
 use super::{counterexample, headline, outline, summary};
 use crate::layout::Page;
 
-/// What makes the page better with JavaScript: operations are shown where they are named, the moments can be stepped through, and
-/// each order that a reader tries is answered.
+/// The scripts of the HTML report. They show an operation where the text refers to it, step through the events, and
+/// check the operation orders that the reader tries.
 pub const SCRIPTS: &[&str] = &[include_str!("page.js"), include_str!("moments.js"), include_str!("orders.js")];
 
-/// The whole page.
+/// Renders the complete HTML report.
 pub(crate) fn html(story: &ReportContext<'_>) -> String {
     let page = Page { title: &headline::title(story), style: "", scripts: SCRIPTS, may_ask: false };
     let chapters = html! { @for chapter in outline::chapters(story) { (chapter_html(&chapter)) } };
@@ -95,7 +96,7 @@ fn tile_html(tile: &Tile) -> Markup {
 
 fn table_html(table: &CaptionedTable, scope: &LinkScope) -> Markup {
     let row_id = |operation: Option<u64>| operation.map(|index| format!("{}-{index}", scope.prefix));
-    // on a phone each operation is a card, whose lines have the names of the columns
+    // On a phone, each operation is shown as a card whose lines are labeled with the column headings.
     let Table { head: headings, rows } = table.cells();
     let uses_cards = table.marks().iter().any(|row| row.operation.is_some());
     html! {
@@ -121,12 +122,13 @@ fn table_html(table: &CaptionedTable, scope: &LinkScope) -> Markup {
     }
 }
 
-/// A text in which the operations of the scope can be followed to their rows, and with JavaScript to the timeline.
+/// Renders `text`, linking each reference to an operation in `scope` to its table row. With JavaScript, the link also
+/// leads to the timeline.
 fn link_scoped_operations(text: &str, scope: &LinkScope) -> Markup {
     link_operations(text, |index| scope.operations.contains(&index).then(|| scope.prefix.clone()))
 }
 
-/// Like [`link_operations`], but shows the text between two backticks as code.
+/// Like [`link_operations`], but renders text between backticks as code.
 fn render_with_code(text: &str, prefix: impl Fn(u64) -> Option<String>) -> Markup {
     if text.matches('`').count() % 2 == 1 {
         return link_operations(text, &prefix);

@@ -1,4 +1,4 @@
-//! The command that draws the plan of a run, for other systems and other seeds too.
+//! Reconstructs the command line that generates a run's plan, optionally for a different system or different seeds.
 
 use std::time::Duration;
 
@@ -7,17 +7,20 @@ use crate::plan::case::Case;
 use crate::plan::{Config, LinkLatency};
 use crate::rerun_command::Launcher;
 
-/// What a command of other runs has in common with the run that is described.
+/// How closely a reconstructed command matches the reported run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CommandMatch {
-    /// All but what the command changes.
+    /// The command has the same settings as the run, apart from the requested system and seeds.
     Exact,
-    /// Its workload and its families of faults: the plan itself was cut down, or written by hand, and no command draws it.
+    /// The command has only the same workload and fault families. The plan was shrunk or written by hand, so no command
+    /// generates it.
     Approximate,
 }
 
-/// The command that draws this plan for another system or other seeds, or where none does, plans of its kind; `None` if an
-/// untrusted plan says of its faults what no command could.
+/// Returns the command that generates this plan, with `system` and `seeds` substituted. If no command generates the
+/// plan, returns a command for similar plans.
+///
+/// Returns `None` if the plan, which is untrusted input, names nemeses that no command accepts.
 pub(super) fn command(case: &Case, system: &str, seeds: &str) -> Option<(CommandMatch, String)> {
     let nemeses = case.registry.nemeses_named(&case.nemesis).ok()?;
     let nemeses: Vec<&str> = nemeses.iter().map(|nemesis| nemesis.name).collect();
@@ -36,7 +39,8 @@ pub(super) fn command(case: &Case, system: &str, seeds: &str) -> Option<(Command
     Some((command_match, caller.run_command(&format!("{base_command}{flags}"), seeds)))
 }
 
-/// The configuration that a plan was drawn from; `None` if drawing does not give the plan.
+/// Infers the config from which the plan was generated. Returns `None` if no candidate config regenerates the same
+/// plan.
 fn infer_config(case: &Case) -> Option<Config> {
     let length_ms = case.length_ms.checked_sub(case.start_ms).filter(|length_ms| *length_ms > 0)?;
     let (operations, active_ms) = measure_load(case);
@@ -54,7 +58,8 @@ fn infer_config(case: &Case) -> Option<Config> {
         core: !case.dead.is_empty(),
         latency: infer_latency(case),
     };
-    // A gap between two operations is whole microseconds long, so that there may be one more than the rate says.
+    // Gaps between operations are rounded to whole microseconds, so the plan may have one more operation than the rate
+    // implies.
     let with_lower_rate = Config { rate: rate_for(operations.saturating_sub(1))?, ..config.clone() };
     let with_default_rate = Config { rate: Config::default().rate, ..config.clone() };
     let with_seed_load =
@@ -69,7 +74,8 @@ fn infer_config(case: &Case) -> Option<Config> {
     })
 }
 
-/// How many operations there are, and for how long clients ask, in milliseconds: where they rest now and then, all gaps but the long ones.
+/// Returns the number of gaps between consecutive operations and their total length in milliseconds. Long gaps are
+/// excluded, because clients may pause from time to time.
 fn measure_load(case: &Case) -> (u64, u64) {
     let mut times: Vec<u64> = case.scripts.iter().flatten().map(|planned| planned.at_ms).collect();
     times.sort_unstable();
@@ -80,7 +86,8 @@ fn measure_load(case: &Case) -> (u64, u64) {
     (gaps.len() as u64, gaps.iter().sum())
 }
 
-/// The usual one, if all links are as if drawn from it, else the narrowest that has all.
+/// Returns the default latency range if it covers all links. Otherwise, returns the narrowest range that covers all
+/// links.
 fn infer_latency(case: &Case) -> LinkLatency {
     let default_range = LinkLatency::default();
     let latencies_ms = || case.latencies.iter().map(|link| link.ms);

@@ -1,7 +1,7 @@
-//! The Cause line for real programs.
+//! Builds the report's `Cause` line for real programs.
 //!
-//! netsplit cannot look inside a real program. The line therefore lists only recorded facts, in chronological order: which node
-//! acknowledged the write, which faults hit the nodes, and which node served the read.
+//! netsplit cannot look inside a real program. The line therefore lists only recorded facts, in chronological order:
+//! which node acknowledged the write, which faults affected the nodes, and which node served the read.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,28 +20,29 @@ use crate::recording::{Mistake, log};
 /// The maximum number of faults that the line describes.
 const MAX_FAULTS: usize = 3;
 
-/// The maximum number of operations whose nodes the line names.
+/// The maximum number of operations for which the line names the serving node.
 const MAX_OPERATIONS: usize = 4;
 
-/// The maximum length of quoted output.
+/// The maximum length of quoted program output, in characters.
 const MAX_QUOTE_CHARS: usize = 160;
 
-/// Lowercase phrases with which a node of a built-in server logs that it has become the leader itself.
+/// Lowercase phrases that a built-in server logs when the logging node itself becomes the leader.
 const BECAME_LEADER_PHRASES: &[&str] = &["became leader", "entering leader state", "transition to primary complete"];
 
-/// Other lowercase phrases with which common servers log a change of leader.
+/// Other lowercase phrases that common servers log when the leader changes.
 const LEADER_CHANGE_PHRASES: &[&str] = &["+switch-master", "failover election won", "selected new timeline"];
 
-/// Lowercase phrases with which programs log that a request timed out or is retried.
+/// Lowercase phrases that programs log when a request times out or is retried.
 const RETRY_PHRASES: &[&str] = &["timed out", "retry"];
 
-/// The key in a fault's `hits` for the data that a power loss discarded.
+/// The key of the fault impact counter for bytes that a power loss discarded.
 const UNSYNCED_BYTES: &str = "unsynced bytes lost";
 
-/// A sentence, and the time by which it is sorted.
+/// A timestamp and a sentence. Facts are sorted by timestamp.
 type Fact = (Duration, String);
 
-/// Returns the line. Returns `None` for a simulated system, or if the recording shows nothing beyond the violation itself.
+/// Returns the `Cause` line. Returns `None` for a simulated system, or if the recording shows nothing beyond the
+/// violation itself.
 pub(super) fn cause_line(story: &ReportContext<'_>) -> Option<String> {
     let (_, evidence) = story.counterexample().filter(|_| !story.case.settings().has_known_design)?;
     let mut facts = if evidence.anomaly == CRASHED { crash_facts(story)? } else { violation_facts(story, evidence)? };
@@ -49,12 +50,13 @@ pub(super) fn cause_line(story: &ReportContext<'_>) -> Option<String> {
     Some(facts.into_iter().map(|(_, sentence)| sentence).collect::<Vec<_>>().join(" "))
 }
 
-/// Returns whether the evidence consists of a write whose loss shows only at the end of the run, such as a job that is never dequeued.
+/// Returns whether the evidence is a write whose loss is detected only at the end of the run, such as a job that is
+/// never dequeued.
 pub(super) fn is_lost_until_end(evidence: &Evidence) -> bool {
     evidence.anomaly == "lost" && evidence.culprit.is_some() && evidence.culprit == evidence.operations.first().copied()
 }
 
-/// Describes the last fault before the first crash, and the place in the code where the program failed.
+/// Describes the last fault before the first crash, and the source location at which the program failed.
 fn crash_facts(story: &ReportContext<'_>) -> Option<Vec<Fact>> {
     let recorded_crash = story.recording.mistakes.iter().find(|mistake| mistake.kind == CRASHED).cloned();
     let Mistake { node, at, .. } =
@@ -68,7 +70,8 @@ fn crash_facts(story: &ReportContext<'_>) -> Option<Vec<Fact>> {
     Some(last_fault.into_iter().chain([(at, exit_sentence + &location.unwrap_or_default())]).collect())
 }
 
-/// Describes where the operations of a counterexample ran, and what happened to the nodes in the meantime.
+/// Describes the nodes that ran the operations of a counterexample, and the events that affected these nodes in the
+/// meantime.
 fn violation_facts(story: &ReportContext<'_>, evidence: &Evidence) -> Option<Vec<Fact>> {
     let evidence_operations: Vec<&Operation<'_>> =
         evidence.operations.iter().filter_map(|&index| story.operation(index)).collect();
@@ -85,7 +88,7 @@ fn violation_facts(story: &ReportContext<'_>, evidence: &Evidence) -> Option<Vec
         facts.extend(operations.iter().filter_map(|operation| describe_operation(story, operation)));
     }
     let mut faults: Vec<Fault> = story.faults().filter(|fault| fault.effective && fault.from <= to).collect();
-    // A shrunk run needs all of its few faults, even a fault that ended before the first operation.
+    // In a shrunk run with few faults, every fault is necessary, even a fault that ended before the first operation.
     if faults.len() > MAX_FAULTS {
         faults.retain(|fault| fault.to >= from);
     }
@@ -108,7 +111,8 @@ fn violation_facts(story: &ReportContext<'_>, evidence: &Evidence) -> Option<Vec
     (!facts.is_empty()).then_some(facts)
 }
 
-/// Returns the last write that was acknowledged before the culprit started, and the culprit, if the culprit is a read.
+/// If the operation blamed for the violation is a read, returns the last write acknowledged before that read started,
+/// followed by the read.
 fn write_and_read<'s, 'a>(evidence: &Evidence, operations: &[&'s Operation<'a>]) -> Option<[&'s Operation<'a>; 2]> {
     let read = *operations.iter().find(|read| Some(read.index()) == evidence.culprit && read.f() == "read")?;
     let is_earlier_write = |write: &&Operation<'_>| {
@@ -131,7 +135,7 @@ fn describe_operation(story: &ReportContext<'_>, operation: &Operation<'_>) -> O
     Some((at, format!("{node} {verb} {noun} #{} at {}.", operation.index(), words::format_timestamp(at))))
 }
 
-/// Describes a fault. A partition is described from the side of the most isolated of `nodes`.
+/// Describes a fault. A partition is described from the perspective of the most isolated node in `nodes`.
 fn describe_fault(story: &ReportContext<'_>, fault: &Fault, nodes: &[&str]) -> Option<Fact> {
     let step = story.case.schedule.iter().find(|step| step.id == fault.step)?;
     let targets = flights::target_hosts(story, step);
@@ -160,7 +164,7 @@ fn describe_fault(story: &ReportContext<'_>, fault: &Fault, nodes: &[&str]) -> O
     Some((fault.from, sentence))
 }
 
-/// Returns the node that a fault keeps from reaching the most hosts, and a list of these hosts. Ties go to the earlier node.
+/// Returns the node that a fault separates from the most hosts, and a list of these hosts. Ties go to the earlier node.
 fn most_isolated<'n>(
     story: &ReportContext<'_>,
     step: &Step,
@@ -195,9 +199,9 @@ fn leader_change(story: &ReportContext<'_>, from: Duration, to: Duration) -> Opt
     ))
 }
 
-/// Returns the last node that logged its own election before `before`, with the time of that line.
+/// Returns the last node that logged its own election before the time `before`, and the time of that log line.
 ///
-/// Only the logs of built-in servers count, because another program may use the same words about a peer.
+/// Only the logs of built-in servers are considered, because another program may use the same words to describe a peer.
 fn last_leader<'r>(story: &ReportContext<'r>, before: Duration) -> Option<(Duration, &'r str)> {
     story.case.cluster.as_ref()?.built_in_server()?;
     let elections =
@@ -215,7 +219,8 @@ fn retry_fact(story: &ReportContext<'_>, node: &str, write: &Operation<'_>) -> O
     Some((line.at, format!("{node} logged `{text}` at {at}, while #{} was in progress.", write.index())))
 }
 
-/// Describes why data from `source` may not have reached `reader` between `from` and `to`, or which way it took.
+/// Describes why data from `source` may not have reached `reader` between `from` and `to`, or which hosts it may have
+/// passed through.
 fn describe_data_flow(
     story: &ReportContext<'_>,
     source: &str,
@@ -223,7 +228,7 @@ fn describe_data_flow(
     from: Duration,
     to: Duration,
 ) -> Option<String> {
-    // A run in real time does not record the traffic between nodes.
+    // A real-time run does not record the traffic between nodes.
     if source == reader || story.case.is_nondeterministic() {
         return None;
     }

@@ -1,5 +1,5 @@
-//! A line that a real program logged, as a table of events needs it: without the time, which stands beside it, and with the names of
-//! the nodes.
+//! Formats a real program's log line for the event table. The timestamp is removed because the table has a time column,
+//! and IP addresses are replaced with node names.
 
 use std::borrow::Cow;
 
@@ -8,26 +8,26 @@ use serde_json::Value as Json;
 use crate::cluster::node_program::address;
 use crate::plan::case::Case;
 
-/// A time is looked for in so many bytes.
+/// The number of bytes at the start of a line that are searched for a timestamp.
 const TIMESTAMP_SEARCH_BYTES: usize = 60;
 
-/// Longer numbers that name something are cut to [`SHORT_ID_DIGITS`] digits.
+/// Hexadecimal IDs with more digits than this are shortened to [`SHORT_ID_DIGITS`] digits.
 const MAX_ID_DIGITS: usize = 16;
 const SHORT_ID_DIGITS: usize = 6;
 
-/// The line; that of a node which is no program is as it was.
+/// Formats a log line for display. Lines from nodes that are not real programs are returned unchanged.
 pub(super) fn format_line<'t>(case: &Case, text: &'t str) -> Cow<'t, str> {
     if !case.settings().has_unstructured_logs {
         return text.into();
     }
     let body = json_message(text).unwrap_or_else(|| strip_timestamp(text).to_owned());
-    // 10.0.0.12 before 10.0.0.1
+    // Iterate in reverse so that 10.0.0.12 is replaced before its prefix 10.0.0.1.
     let with_node_names =
         case.nodes.iter().rev().fold(body, |body, node| body.replace(&address(&case.nodes, node).to_string(), node));
     with_node_names.split(' ').map(shorten_id).collect::<Vec<_>>().join(" ").into()
 }
 
-/// What a line of JSON says, and why.
+/// Extracts the message and the optional error from a JSON log line.
 fn json_message(text: &str) -> Option<String> {
     let line: Json = serde_json::from_str(text).ok()?;
     let field = |names: [&str; 2]| names.into_iter().find_map(|name| line.get(name)?.as_str());
@@ -35,7 +35,7 @@ fn json_message(text: &str) -> Option<String> {
     Some(format!("{}{error}", field(["msg", "message"])?))
 }
 
-/// What stands after `22:13:29` or `22:13:29.482`.
+/// Returns the text after a timestamp such as `22:13:29` or `22:13:29.482`, or the whole text if it has no timestamp.
 fn strip_timestamp(text: &str) -> &str {
     let is_timestamp_at = |offset: usize| {
         let has_two_digits =
@@ -54,7 +54,7 @@ fn strip_timestamp(text: &str) -> &str {
     rest.trim_start_matches([' ', ']', '*', '#'])
 }
 
-/// Without most of the long number that it begins with.
+/// Shortens a long hexadecimal ID at the start of `word`.
 fn shorten_id(word: &str) -> Cow<'_, str> {
     let digit_count = word.bytes().take_while(u8::is_ascii_hexdigit).count();
     if digit_count > MAX_ID_DIGITS {

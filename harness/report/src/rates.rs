@@ -1,4 +1,4 @@
-//! Outcomes over time: how many operations a stretch of time saw, and how they ended.
+//! The outcomes chart, which shows the number of `ok`, `fail` and `info` operations in each time bucket.
 
 use std::time::Duration;
 
@@ -11,24 +11,26 @@ use super::story::ReportContext;
 use super::table::captioned::CaptionedTable;
 use super::words;
 
+/// The minimum width of a time bucket. The actual width is a multiple of this value.
 const BUCKET_MS: u64 = 500;
 const MAX_BUCKETS: u64 = 120;
-/// The height of a plot.
+/// The height of a chart's plot area, in SVG units.
 pub(super) const PLOT_HEIGHT: u64 = 150;
 
-/// The outcomes, from the bottom to the top of a bar.
+/// The outcome classes, in the order in which they are stacked in a bar from bottom to top.
 pub(super) const OUTCOME_CLASSES: [&str; 3] = ["ok", "fail", "info"];
 
-/// The time of the run in equal stretches, with the operations that were invoked in each.
+/// The run's operations, grouped by invocation time into buckets of equal width.
 pub(super) struct Buckets<'s, 'a> {
-    /// The length of each.
+    /// The duration of each bucket.
     pub(super) width: Duration,
-    /// From the beginning to the end.
+    /// The operations of each bucket, in chronological order of the buckets.
     pub(super) operations_by_bucket: Vec<Vec<&'s Operation<'a>>>,
 }
 
 impl<'s, 'a> Buckets<'s, 'a> {
-    /// At most so many that each can be seen.
+    /// Groups the run's operations into buckets. The number of buckets is limited so that each bar is wide enough to
+    /// see.
     pub(super) fn new(story: &'s ReportContext<'a>) -> Buckets<'s, 'a> {
         let end_ms = u64::try_from(story.end.as_millis()).unwrap_or(u64::MAX).max(1);
         let width_ms = BUCKET_MS * end_ms.div_ceil(BUCKET_MS * MAX_BUCKETS);
@@ -42,7 +44,7 @@ impl<'s, 'a> Buckets<'s, 'a> {
         Buckets { width: Duration::from_millis(width_ms), operations_by_bucket }
     }
 
-    /// Each with its beginning.
+    /// Iterates over the buckets, yielding the start time and the operations of each bucket.
     pub(super) fn iter(&self) -> impl Iterator<Item = (Duration, &[&'s Operation<'a>])> {
         self.operations_by_bucket.iter().enumerate().map(|(index, operations)| {
             (self.width * u32::try_from(index).expect("there are few buckets"), operations.as_slice())
@@ -50,7 +52,7 @@ impl<'s, 'a> Buckets<'s, 'a> {
     }
 }
 
-/// How many ended ok, fail, info.
+/// Counts the operations that ended with `ok`, `fail` and `info`, in that order.
 pub(super) fn count_outcomes<'s, 'a: 's>(operations: impl IntoIterator<Item = &'s &'s Operation<'a>>) -> [u64; 3] {
     let mut counts = [0; 3];
     for operation in operations {
@@ -59,7 +61,7 @@ pub(super) fn count_outcomes<'s, 'a: 's>(operations: impl IntoIterator<Item = &'
     counts
 }
 
-/// The figure and its numbers.
+/// Returns the chart and its data table.
 pub(super) fn blocks(story: &ReportContext<'_>) -> Vec<Block> {
     let buckets = Buckets::new(story);
     let caption = format!(
@@ -112,7 +114,8 @@ fn render_chart(story: &ReportContext<'_>, buckets: &Buckets<'_, '_>) -> Markup 
     render_run_chart(story, &axis, bottom, "rates", "Outcomes over time", &plot)
 }
 
-/// A figure of the whole run, with its faults behind the plot; a table beside it holds its numbers.
+/// Wraps `plot` in an SVG chart that spans the whole run, with the faults in the background. The caller must provide a
+/// table with the same data.
 pub(super) fn render_run_chart(
     story: &ReportContext<'_>,
     axis: &Axis,

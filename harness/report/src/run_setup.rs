@@ -1,4 +1,4 @@
-//! What was tried: the system, the load, and every fault with what it hit.
+//! The report section that describes the test setup: the system, the workload, and each fault with its effects.
 
 use super::document::Block;
 use super::story::ReportContext;
@@ -36,7 +36,7 @@ const EFFECT_LABELS: &[(&str, &str, &str)] = &[
     ("writes refused", "write refused", "writes refused"),
 ];
 
-/// The part.
+/// Returns the blocks of the test setup section.
 pub(super) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
     let mut blocks = vec![Block::Table(setup_table(context))];
     let faults = fault_table(context);
@@ -48,7 +48,7 @@ pub(super) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
     blocks
 }
 
-/// The size of the run.
+/// Returns a table of the run's settings and size.
 fn setup_table(context: &ReportContext<'_>) -> CaptionedTable {
     let (case, results) = (context.case, context.results);
     let effective_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
@@ -79,7 +79,8 @@ fn count_keys(context: &ReportContext<'_>) -> usize {
     keys.len()
 }
 
-/// Returns `1 message blocked` or `2 messages blocked`. `key` is a key of `hits` in `results.json`.
+/// Formats an effect count, such as `1 message blocked` or `2 messages blocked`. `key` is a key of `hits` in
+/// `results.json`.
 fn format_effect_count(count: u64, key: &str) -> String {
     match EFFECT_LABELS.iter().find(|(label_key, ..)| *label_key == key) {
         Some((_, singular, _)) if count == 1 => format!("1 {singular}"),
@@ -88,7 +89,7 @@ fn format_effect_count(count: u64, key: &str) -> String {
     }
 }
 
-/// Every fault with what it hit, or with a mark that it hit nothing.
+/// Returns a table of the faults and their effects. Faults that had no effect are marked.
 fn fault_table(context: &ReportContext<'_>) -> CaptionedTable {
     let headings = ["fault", "from", "to", "description", "effect"];
     let mut table = CaptionedTable::new_text("Faults and their effects", &headings);

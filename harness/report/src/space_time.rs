@@ -1,4 +1,5 @@
-//! The space-time diagram (Lamport 1978): a line for each host, an arrow for each message, around the witness.
+//! Renders the space-time diagram (Lamport 1978) for a counterexample. The diagram has a line for each host and an
+//! arrow for each message.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -16,22 +17,22 @@ use super::table::captioned::CaptionedTable;
 use super::{log_marks, timeline, words};
 use crate::plan::CLIENTS;
 
-/// Beyond these, the figure and its table show less and say so.
+/// The maximum number of messages in the diagram and rows in its table. The report states how many it omits.
 const MAX_MESSAGES: usize = 260;
 const MAX_ROWS: usize = 40;
-/// The distance between two hosts.
+/// The vertical distance between the lines of two hosts, in SVG units.
 const LANE_HEIGHT: u64 = 58;
 
-/// A flight, and whether it belongs to an operation of the witness.
+/// A message in the diagram, and whether it belongs to an operation of the counterexample.
 struct DiagramMessage<'a> {
     flight: Flight<'a>,
     is_in_counterexample: bool,
-    /// The client that asked or was answered with it, if its operation is of the witness.
+    /// The client process that sent or received the message, if its operation is part of the counterexample.
     process: Option<u64>,
 }
 
 impl DiagramMessage<'_> {
-    /// The lane of one of its ends.
+    /// Returns the name of the lane for `endpoint`, which is the message's sender or receiver.
     fn lane(&self, context: &ReportContext<'_>, endpoint: u16) -> String {
         match (host(context, endpoint), self.process) {
             (CLIENTS, Some(process)) => client_lane_name(process),
@@ -41,14 +42,14 @@ impl DiagramMessage<'_> {
     }
 }
 
-/// The lane of those whose operations are not of the witness.
+/// The name of the shared lane for clients whose operations are not part of the counterexample.
 const OTHER_CLIENTS: &str = "other clients";
 
 fn client_lane_name(process: u64) -> String {
     format!("client {process}")
 }
 
-/// The figure and its table; `None` without a record of messages.
+/// Returns the diagram and its table, or `None` if there are no operations or no recorded messages.
 pub(super) fn blocks(
     context: &ReportContext<'_>,
     operations: &[&Operation<'_>],
@@ -79,7 +80,7 @@ pub(super) fn blocks(
     Some(blocks)
 }
 
-/// What the symbols mean that are in the figure.
+/// Returns a legend sentence for each symbol that appears in the diagram.
 fn legend(
     context: &ReportContext<'_>,
     axis: &Axis,
@@ -114,7 +115,7 @@ fn legend(
     symbols.into_iter().filter(|(is_present, _)| *is_present).map(|(_, meaning)| meaning).collect()
 }
 
-/// How the messages of the witness fared, in a sentence.
+/// Summarizes the number of messages in the diagram, and how many were lost, delayed or never read.
 fn summarize_messages(messages: &[DiagramMessage<'_>], context: &ReportContext<'_>) -> String {
     let count = |predicate: fn(&DeliveryOutcome) -> bool| {
         messages.iter().filter(|messages| predicate(&messages.flight.fate)).count()
@@ -143,12 +144,12 @@ fn summarize_messages(messages: &[DiagramMessage<'_>], context: &ReportContext<'
     )
 }
 
-/// What is seen around the witness.
+/// The messages that are selected for the diagram.
 struct MessageSelection<'a> {
-    /// The flights to show: those of the operations, then others, as far as there is room.
+    /// The messages to draw. Messages of the counterexample take priority if there are too many.
     messages: Vec<DiagramMessage<'a>>,
     omitted: usize,
-    /// The operations that a node answered from what it had itself, with that node.
+    /// The index and node of each operation that was served from the node's local state.
     served_locally: Vec<(u64, String)>,
 }
 
@@ -174,6 +175,7 @@ fn select_messages<'a>(
         calls.iter().find(|call| involves_client && call.includes(context, flight)).map(|call| call.process)
     };
     let mut order: Vec<usize> = (0..visible_messages.len()).collect();
+    // Prefer messages of the counterexample, then messages that were lost, delayed or never read.
     order.sort_by_key(|&index| {
         (!is_in_counterexample[index], matches!(visible_messages[index].fate, DeliveryOutcome::Arrived(_)), index)
     });
@@ -191,7 +193,7 @@ fn select_messages<'a>(
     MessageSelection { messages, omitted, served_locally }
 }
 
-/// An operation as the network sees it: its node, its time, and the port of the connection that carried it.
+/// The network view of an operation: its node, its time span, and the port of the connection that carried it.
 struct ClientCall<'a> {
     index: u64,
     process: u64,
@@ -203,8 +205,10 @@ struct ClientCall<'a> {
 }
 
 impl<'a> ClientCall<'a> {
-    /// Its connection is one between the clients and its node on which something was asked in its time, and on which
-    /// something was answered at its end, if it was answered.
+    /// Creates the call for `operation`, or returns `None` if the operation has no node.
+    ///
+    /// The call's connection is a client connection to the node that carried a request during the operation. If
+    /// responses arrived when the operation completed, the connection must also have carried one of those responses.
     fn from_operation(
         context: &ReportContext<'_>,
         flights: &[Flight<'_>],
@@ -237,7 +241,7 @@ impl<'a> ClientCall<'a> {
         })
     }
 
-    /// Whether its node answered it without a message to or from any host but the clients': from what it had itself.
+    /// Returns whether the node served the operation from its local state, exchanging messages only with clients.
     fn was_served_locally(&self, context: &ReportContext<'_>, flights: &[Flight<'_>]) -> bool {
         let is_fully_visible = self.completed_at.saturating_sub(self.invoked_at) <= timeline::LONG_OPERATION_THRESHOLD;
         let call_messages = || flights.iter().filter(|flight| self.includes(context, flight));
@@ -246,18 +250,20 @@ impl<'a> ClientCall<'a> {
         self.succeeded && is_fully_visible && call_messages().next().is_some() && call_messages().all(involves_client)
     }
 
-    /// Whether a flight is its question or its answer, or passes between its node and other hosts meanwhile.
+    /// Returns whether `flight` is the call's request or response, or a message between the call's node and another
+    /// host during the call.
     fn includes(&self, context: &ReportContext<'_>, flight: &Flight<'_>) -> bool {
         let endpoints = [host(context, flight.from), host(context, flight.to)];
         let involves_client = endpoints.contains(&CLIENTS);
-        // what a client sends at the end is its next question
+        // A message that a client sends at the completion time is the client's next request.
         let is_during_call =
             flight.sent >= self.invoked_at && (flight.sent < self.completed_at || self.completed_at == self.invoked_at);
         is_during_call && endpoints.contains(&self.node) && (!involves_client || self.port == Some(flight.connection.0))
     }
 }
 
-/// The lanes: the clients of the witness on top, then the others, then the nodes that are named in the witness or in a message.
+/// Returns the lane names from top to bottom: the clients of the counterexample, the other clients, and then the nodes
+/// that appear in the counterexample or in a message.
 fn lane_names(
     context: &ReportContext<'_>,
     messages: &[DiagramMessage<'_>],
@@ -326,7 +332,7 @@ fn render_svg(
     }
 }
 
-/// The stretches of the axis in which a host is stopped.
+/// Returns the x ranges of the axis during which the host is down.
 fn downtime_ranges(context: &ReportContext<'_>, axis: &Axis, name: &str) -> Vec<(u64, u64)> {
     let stops_host =
         |step: &&Step| step.fault.stops_processes() && target_hosts(context, step).iter().any(|host| host == name);
@@ -353,7 +359,7 @@ fn render_arrow(
     };
     let opening_class = if flight.is_opening() { "opening" } else { "" };
     let emphasis_class = if message.is_in_counterexample { "own" } else { "around" };
-    // what never arrives ends on its way
+    // A message that never arrives ends halfway between the two lanes.
     let (x2, y2) = match flight.arrived() {
         Some(at) => (axis.x(at).max(x1 + 1), y2),
         None => (x1 + 12, u64::midpoint(y1, y2)),
@@ -390,7 +396,7 @@ fn describe_message(context: &ReportContext<'_>, flight: &Flight<'_>) -> String 
     )
 }
 
-/// Those of the witness, and those that did not fare well.
+/// Returns a table of the counterexample's messages and of all messages that were lost, delayed or never read.
 fn build_message_table(context: &ReportContext<'_>, messages: &[DiagramMessage<'_>]) -> CaptionedTable {
     let mut table = CaptionedTable::new_text(
         "Messages of the counterexample and messages affected by a fault",

@@ -1,4 +1,5 @@
-//! The numbers: what became of the operations, and of the elements of a set or the items of an auction, where they were.
+//! The statistics section, which summarizes operation outcomes. For set and auction workloads, it also summarizes the
+//! elements or items.
 
 use netsplit_checker::auction;
 use netsplit_checker::set_full::{Counts, SetFull};
@@ -10,13 +11,13 @@ use super::table::captioned::{CaptionedTable, MarkedRow};
 use super::words;
 use crate::judge::total_operations;
 
-/// Rows beyond which a table of groups is cut.
+/// The maximum number of rows in a summary table.
 const MAX_ROWS: usize = 60;
 
 const SUMMARY_HEADINGS: [&str; 10] =
     ["", "attempted", "ok", "fail", "info", "success rate", "p50", "p95", "p99", "max"];
 
-/// The part.
+/// Returns the content of the statistics section.
 pub(super) fn blocks(story: &ReportContext<'_>) -> Vec<Block> {
     let stats = &story.results.stats;
     let mut blocks = vec![Block::Tiles(operation_tiles(&stats.overall))];
@@ -72,7 +73,7 @@ fn operation_tiles(overall: &Summary) -> Vec<Tile> {
     ]
 }
 
-/// What became of each element, in a run that was judged by the checker of sets.
+/// Counts the set elements by outcome. Returns `None` if the `set-full` checker did not run or no add was attempted.
 fn element_counts(story: &ReportContext<'_>) -> Option<Counts> {
     story.results.verdicts.iter().find(|result| result.checker == "set-full")?;
     SetFull::default()
@@ -94,7 +95,7 @@ fn element_tiles(counts: &Counts) -> Vec<Tile> {
     ]
 }
 
-/// How many winners each item had, in a run that was judged by the checker of auctions.
+/// Returns the number of winners of each item, or `None` if the `auction` checker did not run.
 fn winner_counts(story: &ReportContext<'_>) -> Option<Vec<usize>> {
     story.results.verdicts.iter().find(|result| result.checker == "auction")?;
     auction::winners(&story.recording.history).ok()

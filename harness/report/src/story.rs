@@ -1,4 +1,4 @@
-//! The run as a report tells it: its operations by index, its faults in time.
+//! The data that a report is generated from, including the run's operations by index and its faults with their times.
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -16,55 +16,55 @@ use crate::judge::{Overall, Results};
 use crate::plan::case::Case;
 use crate::recording::Recording;
 
-/// Everything that the parts of a report draw from.
+/// The data about a run that all sections of a report share.
 pub struct ReportContext<'a> {
-    /// What was to be done.
+    /// The plan of the run, with its system and workload.
     pub case: &'a Case,
-    /// What happened.
+    /// The history, network traffic and logs of the run.
     pub recording: &'a Recording,
-    /// What came of it.
+    /// The verdicts and statistics of the run.
     pub results: &'a Results,
-    /// The command that does it again.
+    /// The command that replays the run.
     pub(crate) replay_command: &'a str,
-    /// How often it happens, if that is known.
+    /// How often the anomaly occurs across seeds, if known.
     pub frequency: Option<Frequency>,
-    /// The command by which that was counted, if it was.
+    /// The command that measured `frequency`, if any.
     pub(crate) frequency_command: Option<&'a str>,
     /// The directory to which the report is written, if it is written to a file.
     pub(super) directory: Option<&'a Path>,
-    /// In the order of their invocations; empty if the history can't be paired.
+    /// The operations in invocation order. Empty if the history's invocations and completions cannot be paired.
     pub operations: Vec<Operation<'a>>,
-    /// The last moment of the run.
+    /// The time at which the run ended.
     pub end: Duration,
-    /// What came of the run on the variant that has the cure, once somebody asked.
+    /// The result of repeating the run on the fixed variant, computed on first use.
     pub fix_result: OnceCell<Option<FixResult>>,
     positions_by_index: BTreeMap<u64, usize>,
     findings: OnceCell<Vec<Finding>>,
     states: OnceCell<Vec<NodeState>>,
 }
 
-/// A fault of the run.
+/// A fault of the run, with its time span and description.
 #[derive(Clone)]
 pub(crate) struct Fault {
-    /// The id of its step.
+    /// The ID of the fault's step in the schedule.
     pub(crate) step: u32,
-    /// When it began.
+    /// The time at which the fault started.
     pub(crate) from: Duration,
-    /// When it was healed.
+    /// The time at which the fault was healed.
     pub(crate) to: Duration,
     /// A noun phrase, such as `crash of n1`.
     pub(crate) name: String,
-    /// A clause that holds from `from` to `to`, such as `n1 was paused`.
+    /// A clause that is true from `from` to `to`, such as `n1 was paused`.
     pub(crate) clause: String,
-    /// Whether it hit anything.
+    /// Whether the fault had any effect.
     pub(crate) effective: bool,
 }
 
 impl<'a> ReportContext<'a> {
-    /// Gathers it.
+    /// Collects the data for `report`.
     pub fn new(report: &Report<'a>) -> ReportContext<'a> {
         let history = &report.recording.history;
-        // an unpaired history has a verdict that says so; the report then has no operations to show
+        // If the history cannot be paired, the verdict reports that error and the report shows no operations.
         let operations = history.operations().unwrap_or_default();
         let positions_by_index =
             operations.iter().enumerate().map(|(position, operation)| (operation.index(), position)).collect();
@@ -91,12 +91,13 @@ impl<'a> ReportContext<'a> {
         self.findings.get_or_init(|| crate::judge::findings(self.case, self.recording, self.results))
     }
 
-    /// The operation whose invocation has this index.
+    /// Returns the operation whose invocation has this history index.
     pub(crate) fn operation(&self, index: u64) -> Option<&Operation<'a>> {
         self.positions_by_index.get(&index).map(|&position| &self.operations[position])
     }
 
-    /// When it ended; what never ended, or is unknown, may take effect until the end of the run.
+    /// Returns the latest time at which `operation` can take effect. This is the end of the run if the operation never
+    /// completed or has an unknown outcome.
     pub(crate) fn end_time(&self, operation: &Operation<'_>) -> Duration {
         match operation.completion {
             Some(event) if words::outcome_class(operation) != "info" => event.time,
@@ -104,18 +105,18 @@ impl<'a> ReportContext<'a> {
         }
     }
 
-    /// The acknowledged write that the culprit of evidence does not show.
+    /// Returns the acknowledged write that the anomalous operation of `evidence` failed to observe.
     pub(crate) fn missed_write(&self, evidence: &Evidence) -> Option<&Operation<'a>> {
         let other_indices = evidence.operations.iter().filter(|index| Some(**index) != evidence.culprit);
         other_indices.filter_map(|&index| self.operation(index)).find(|write| !write.invocation.value.is_nil())
     }
 
-    /// The faults, as they began.
+    /// Returns the faults of the run in the order in which they started.
     pub(crate) fn faults(&self) -> impl Iterator<Item = Fault> {
         let ms = Duration::from_millis;
         self.results.effects.iter().map(move |effect| {
             let step = self.case.schedule.iter().find(|step| step.id == effect.step);
-            // The recorded description remains for a fault that found no target, and for a run that could not be repeated.
+            // Fall back to the recorded description if the fault found no target or the run could not be repeated.
             let FaultText { label, clause } =
                 step.and_then(|step| fault_text::describe(self, step)).unwrap_or_else(|| FaultText {
                     label: effect.fault.clone(),
@@ -166,8 +167,10 @@ impl<'a> ReportContext<'a> {
         })
     }
 
-    /// The families that its promise is stated for. What breaks with fewer than were drawn, and under the same claim, is not excused by
-    /// the others.
+    /// Returns the fault families for which the report states the system's guarantee.
+    ///
+    /// If a run fails with fewer families than were planned and the same claim applies, only the families that are
+    /// present are returned. The absent families cannot excuse the failure.
     pub fn families(&self) -> Vec<&'a str> {
         let present_families = self.case.present_families();
         let claim = self.case.system.claim_under(&present_families);
@@ -175,28 +178,28 @@ impl<'a> ReportContext<'a> {
         if self.has_violation() && is_same_claim { present_families } else { self.case.families() }
     }
 
-    /// Whether the system promises nothing under these.
+    /// Returns whether the system makes no guarantee under the run's fault families.
     pub fn is_outside_guarantees(&self) -> bool {
         self.case.system.claim_under(&self.families()).is_none()
     }
 
-    /// Whether anything was found.
+    /// Returns whether the run has a safety or liveness violation.
     pub fn has_violation(&self) -> bool {
         matches!(self.results.overall, Overall::Invalid | Overall::Liveness)
     }
 
-    /// What was run: `redis · register · crash · seed 7`.
+    /// Returns a label that identifies the run, such as `redis · register · crash · seed 7`.
     pub fn run_label(&self) -> String {
         let plan = &self.case.plan;
         format!("{} · {} · {} · seed {}", plan.system, plan.workload, words::truncate(&plan.nemesis), plan.seed)
     }
 
-    /// When every fault is healed.
+    /// Returns the time by which all faults are healed.
     pub(crate) fn heal_time(&self) -> Duration {
         Duration::from_millis(self.case.length_ms)
     }
 
-    /// The contradiction that the report tells in full, with the checker that found it.
+    /// Returns the counterexample that the report describes in full, with the name of the checker that found it.
     pub(crate) fn counterexample(&self) -> Option<(&'a str, &'a Evidence)> {
         self.results.evidence().next()
     }

@@ -7,13 +7,13 @@ use super::story::ReportContext;
 use super::{fault_analysis, fixes, guarantee, headline, program_cause, value_trace, words};
 use crate::judge::Overall;
 
-/// The label and the text of a line.
+/// The label and the text of a summary line.
 pub(super) type Line = (&'static str, String);
 
 /// The label of the line that gives the location of a deliberate bug.
 pub(super) const CODE_LABEL: &str = "Code";
 
-/// Returns all lines that apply to the run.
+/// Returns all summary lines that apply to the run.
 pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<Line> {
     let observed = format!("{}.", words::capitalize(&headline::observed_line(context)));
     let mut lines = vec![("Expected", guarantee::expected_line(context)), ("Observed", observed)];

@@ -1,4 +1,4 @@
-//! The report on a terminal: wrapped to its width, in colour where that is wanted.
+//! Renders a report as terminal text, wrapped to the terminal's width and optionally in color.
 
 use console::{Style, measure_text_width};
 use netsplit_checker::escape;
@@ -12,19 +12,19 @@ use super::{headline, outline, summary};
 use crate::judge::Overall;
 use crate::untrusted::single_line;
 
-/// What is written on.
+/// The width and color settings for terminal output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TerminalOptions {
-    /// Columns of a line; fewer than 40 are taken as 40.
+    /// The line width in columns. The value is clamped to the range 40 to 120.
     pub width: usize,
-    /// Whether colours are wanted.
+    /// Whether to use ANSI colors.
     pub is_coloured: bool,
 }
 
-/// Parts that a terminal leaves to the page.
+/// The IDs of the sections that terminal output omits. The HTML report includes them.
 const OMITTED_SECTIONS: [&str; 3] = ["overview", "orders", "others"];
 
-/// The whole text.
+/// Renders the whole report as terminal text.
 pub(super) fn render(context: &ReportContext<'_>, options: TerminalOptions) -> String {
     let mut writer = TerminalWriter {
         buffer: String::new(),
@@ -50,7 +50,7 @@ pub(super) fn render(context: &ReportContext<'_>, options: TerminalOptions) -> S
     escape::disable_ci_commands(&writer.buffer).into_owned()
 }
 
-/// The colour of a verdict.
+/// Returns the color and style for a verdict.
 pub fn verdict_style(overall: Overall) -> Style {
     let style = match overall {
         Overall::Valid => Style::new().green(),
@@ -75,7 +75,7 @@ impl TerminalWriter {
         self.buffer.push('\n');
     }
 
-    /// An empty line, unless there is one.
+    /// Writes a blank line, unless the output already ends with a blank line.
     fn write_blank_line(&mut self) {
         if !self.buffer.ends_with("\n\n") {
             self.buffer.push('\n');
@@ -103,7 +103,7 @@ impl TerminalWriter {
         }
     }
 
-    /// The names of operations stand out.
+    /// Highlights the operation references in `line`, such as `#3`.
     fn highlight_operations(&self, line: &str) -> String {
         let style = Style::new().cyan();
         let pieces = split_references(line).into_iter().map(|piece| match piece {
@@ -132,14 +132,14 @@ impl TerminalWriter {
             Block::List(items) => self.write_list(items, |_| "- ".to_owned()),
             Block::Steps(steps) => self.write_list(steps, |index| format!("{:>2}. ", index + 1)),
             Block::Tiles(tiles) => {
-                // no break between a number and what it counts
+                // Non-breaking spaces keep each number on the same line as its label.
                 let description =
                     tiles.iter().map(|tile| format!("{} {}", tile.value, tile.name).replace(' ', "\u{a0}"));
                 let description: Vec<String> = description.collect();
                 self.write_paragraph(&description.join(" · "), "  ", "  ");
             }
             Block::Table(table) => self.write_table(table),
-            // neither fits, and both are on the page
+            // Figures and collapsed blocks do not fit in a terminal. The HTML report includes both.
             Block::Figure(..) | Block::Details(..) => {}
             Block::Command(command) => {
                 let command = self.styled(&Style::new().green(), &single_line(command));
@@ -159,7 +159,8 @@ impl TerminalWriter {
         }
     }
 
-    /// In columns if they fit, the last of them wrapped where that helps, else a row after the other.
+    /// Writes a table as aligned columns if it fits. If a text table is too wide, its last column is wrapped, provided
+    /// that the column gets at least half of the width. Otherwise, each row is written as a paragraph.
     fn write_table(&mut self, table: &CaptionedTable) {
         let Table { head, rows } = table.cells();
         let escaped = table.cells().map_cells(single_line);

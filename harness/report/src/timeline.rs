@@ -1,4 +1,5 @@
-//! The timeline of a contradiction: a lane per process, a bar per operation, the faults behind them.
+//! Renders the timeline of a counterexample. The timeline has a lane for each process and a bar for each operation,
+//! with the faults shaded in the background.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,16 +12,17 @@ use super::document::LinkScope;
 use super::story::ReportContext;
 use super::words;
 
-/// Beyond these, a figure shows less and says so.
+/// The maximum number of lanes, unless the counterexample itself needs more. The caption states how many operations are
+/// omitted.
 const MAX_LANES: usize = 16;
 const MAX_LABEL_CHARS: usize = 52;
 const BAR_HEIGHT: u64 = 12;
-/// An operation that takes longer is shown at its two ends only.
+/// If an operation takes longer than this duration, the timeline shows only its start and end.
 pub(super) const LONG_OPERATION_THRESHOLD: Duration = Duration::from_secs(3);
-/// As much of a long operation, and of a fault, is surely shown.
+/// The duration that is always shown at each end of a long operation and at the start of a fault.
 const MIN_VISIBLE_DURATION: Duration = Duration::from_millis(250);
 
-/// A lane with its bars, from top to bottom.
+/// The lane of one process, with its vertical position and its bars.
 struct Lane<'s, 'a> {
     process: u64,
     top: u64,
@@ -30,11 +32,12 @@ struct Lane<'s, 'a> {
 
 struct Bar<'s, 'a> {
     operation: &'s Operation<'a>,
-    /// The label, where it stands and in which line, if the operation is of the evidence.
+    /// The label's text, x position and line number. Only operations of the counterexample have a label.
     label: Option<(String, u64, u64)>,
 }
 
-/// The figure, with at most so many operations that are not of the evidence, and a caption that says what it leaves out.
+/// Returns the timeline and its caption. The timeline includes at most `max_other_operations` operations that are not
+/// part of the counterexample, and the caption states how many are omitted.
 pub(super) fn figure(
     context: &ReportContext<'_>,
     evidence: &Evidence,
@@ -70,7 +73,7 @@ pub(super) fn figure(
     (svg_markup, caption)
 }
 
-/// What the symbols mean that are in the figure.
+/// Returns a legend sentence for each symbol that appears in the timeline.
 fn legend(
     context: &ReportContext<'_>,
     axis: &Axis,
@@ -100,12 +103,14 @@ fn legend(
     symbols.into_iter().filter(|(is_present, _)| *is_present).map(|(_, meaning)| meaning).collect()
 }
 
-/// The times that have to be seen: of the evidence's operations, and between two of them the first fault that hit.
+/// Returns the time spans that the axis must show. These cover the counterexample's operations and, for up to three
+/// gaps between operations, the first effective fault in the gap.
 pub(super) fn required_spans(context: &ReportContext<'_>, operations: &[&Operation<'_>]) -> Vec<(Duration, Duration)> {
     let mut spans = Vec::new();
     for operation in operations {
         let from = operation.invocation.time;
-        // an unknown operation may take effect until the end, which would squeeze the rest: its completion bounds it
+        // An operation with an unknown outcome can take effect until the end of the run. That span would compress the
+        // rest of the axis, so use the completion time instead.
         let to = operation.completion.map_or(from, |event| event.time);
         if to.saturating_sub(from) > LONG_OPERATION_THRESHOLD {
             spans.extend([(from, from + MIN_VISIBLE_DURATION), (to.saturating_sub(MIN_VISIBLE_DURATION), to)]);
@@ -124,7 +129,8 @@ pub(super) fn required_spans(context: &ReportContext<'_>, operations: &[&Operati
     spans
 }
 
-/// The operations to draw: the evidence's, then those on the same objects, as far as there is room.
+/// Selects the operations to draw: the counterexample's operations, and then other operations on the same keys, up to
+/// the limits. Also returns the number of omitted operations.
 fn select_operations<'s, 'a>(
     context: &'s ReportContext<'a>,
     axis: &Axis,
@@ -197,7 +203,8 @@ fn operation_label(operation: &Operation<'_>) -> String {
     )
 }
 
-/// Above the beginning of its bar, unless it would run out of the figure there.
+/// Returns the x position of a label. The label starts above the start of its bar, unless it would extend past the edge
+/// of the figure.
 fn label_x(axis: &Axis, operation: &Operation<'_>, label: &str) -> u64 {
     axis.x(operation.invocation.time).min(PLOT_RIGHT.saturating_sub(text_width(label))).max(PLOT_LEFT)
 }

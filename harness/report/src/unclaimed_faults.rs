@@ -1,17 +1,20 @@
-//! What faults do that a system does not promise to live with, and what it would take to promise it: described where a run is
-//! held to nothing under a family, in place of a way that the system's own rules leave open.
+//! Generic failure modes and fixes for faults that a system does not claim to tolerate.
+//!
+//! If a system makes no guarantee under a fault family, the report describes one of these failure modes instead of a
+//! failure mode of the system's own design.
 
 use netsplit_runtime::system::description::Failure;
 
 use super::story::ReportContext;
 
-/// The families of faults of the run that explain what it shows and that the system does not promise to live with.
+/// Returns the generic failure modes that explain the run's anomaly. Only fault families that occurred in the run and
+/// that the system does not claim to tolerate are considered.
 pub(super) fn matching_failures(story: &ReportContext<'_>) -> Vec<&'static Failure> {
     let unclaimed_families = story.case.unclaimed_families();
     let has_occurred = |family: &str| story.case.schedule.iter().any(|step| step.fault.family() == family);
     let anomaly = story.counterexample().map_or(STUCK, |(_, evidence)| evidence.anomaly.as_str());
     let is_applicable = |(family, failure): &&(&str, Failure)| {
-        // what is said of nodes that stay down is not said of those that answer
+        // A failure mode for unresponsive nodes does not explain wrong responses, and vice versa.
         let matches_anomaly = match failure.anomalies {
             [] => !UNRESPONSIVE.contains(&anomaly),
             anomalies => anomalies.contains(&anomaly),
@@ -21,8 +24,9 @@ pub(super) fn matching_failures(story: &ReportContext<'_>) -> Vec<&'static Failu
     GENERIC_FAILURES.iter().filter(is_applicable).map(|(_, failure)| failure).collect()
 }
 
-/// What packets do that come twice, if nothing else happened, to a system that holds what it promises, but not under these: its
-/// own story is then of other faults.
+/// Returns the failure mode for duplicated packets if duplication is the run's only fault, and the system has real
+/// guarantees but none that covers duplication. The system's own failure modes describe other faults, so they do not
+/// apply.
 pub(super) fn duplication_failure(story: &ReportContext<'_>) -> Option<&'static Failure> {
     let schedule = &story.case.schedule;
     let is_only_duplication = !schedule.is_empty() && schedule.iter().all(|step| step.fault.family() == DUPLICATION);
@@ -34,7 +38,7 @@ pub(super) fn duplication_failure(story: &ReportContext<'_>) -> Option<&'static 
 
 const DUPLICATION: &str = "duplication";
 
-/// A node did not come back.
+/// The anomaly name for a node that failed to recover.
 const STUCK: &str = "stuck";
 
 /// The failures in which nodes stop responding. A failure mode with an empty list of anomalies explains all other failures.
@@ -42,12 +46,13 @@ const UNRESPONSIVE: &[&str] = &[STUCK, "unanswered", "unavailable"];
 
 const CHECKSUM_FIX: &str = "Protect every record with a checksum, and repair a damaged record from a replica (Alagappan et al., \
      \"Protocol-Aware Recovery for Consensus-Based Storage\", FAST 2018).";
-/// Where a checksum has done its part.
+/// The fix for corruption that a checksum has already detected.
 const REPAIR_FIX: &str = "Repair the damaged record from a replica, so that the node can start again (Alagappan et al., \
      \"Protocol-Aware Recovery for Consensus-Based Storage\", FAST 2018).";
 const COST_OF_RECOVERY: &str = "Each record grows by a few bytes. Recovery must also distinguish a corrupted record from an incomplete \
      write, because truncating a corrupted record loses acknowledged writes.";
 
+/// The generic failure modes, each paired with its fault family.
 pub(super) const GENERIC_FAILURES: &[(&str, Failure)] = &[
     (
         DUPLICATION,

@@ -1,4 +1,5 @@
-//! Traces a missing value through the states that nodes report: which nodes had it, and when they lost it.
+//! Traces a missing value through the states that nodes report, to find which nodes stored the value and when they lost
+//! it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -12,10 +13,10 @@ use super::headline::MAX_REASON_CHARS;
 use super::story::ReportContext;
 use super::words;
 
-/// Maximum number of elections that are mentioned. The latest elections are kept.
+/// The maximum number of elections to mention. The most recent elections are kept.
 const MAX_ELECTIONS: usize = 2;
 
-/// A statement about node state that the recording supports.
+/// A statement about node state that is backed by the recording.
 #[derive(Debug)]
 pub(super) struct Fact<'r> {
     /// The time to which the statement refers.
@@ -36,7 +37,7 @@ pub(super) enum FactKind<'r> {
     Dropped { nodes: Vec<&'r str>, has_stopped: bool },
     /// The node that served the read had not finished loading its data when the read started.
     Starting { read: u64, node: &'r str },
-    /// These nodes held the value when the read started, and `node` did not hold it at any time during the read.
+    /// When the read started, `holders` had the value. `node` did not have the value at any time during the read.
     Behind { read: u64, write: u64, node: &'r str, holders: Vec<&'r str> },
 }
 
@@ -200,7 +201,8 @@ fn trace_lost_value<'r>(
     Some(facts)
 }
 
-/// Describes the latest `losses`, which are the reports with which nodes gave up the value, in chronological order.
+/// Describes the most recent entries of `losses`. `losses` contains the state reports in which a node lost the value,
+/// in chronological order.
 fn final_loss_fact<'r>(story: &ReportContext<'_>, losses: &[&'r NodeState]) -> Option<Fact<'r>> {
     let last = losses.last()?;
     let (at, has_stopped) = (last.at, last.says == StateChange::Nothing);
@@ -213,7 +215,7 @@ fn final_loss_fact<'r>(story: &ReportContext<'_>, losses: &[&'r NodeState]) -> O
         .then(|| Fact { at, kind: FactKind::Dropped { nodes: nodes.into_iter().collect(), has_stopped } })
 }
 
-/// Finds the nodes that held a value which the node that served the read lacked.
+/// Returns a fact if other nodes had the value while the node that served the read did not.
 fn lagging_node_fact<'r>(
     story: &'r ReportContext<'_>,
     write: &Operation<'_>,
@@ -256,7 +258,7 @@ fn value_text(value: &Value) -> Option<String> {
     value.as_text().map(str::to_owned).or_else(|| (!value.is_nil()).then(|| value.to_string()))
 }
 
-/// The nodes that say what they hold, each with the keys under which they hold a value.
+/// Tracks the copies of one value. Maps each node that reports its state to the keys under which it stores the value.
 #[derive(Default)]
 struct ValueCopies<'r>(BTreeMap<&'r str, BTreeSet<&'r str>>);
 
@@ -276,7 +278,7 @@ impl<'r> ValueCopies<'r> {
     }
 }
 
-/// Whether a value stands in a text, and not only as the beginning or the end of another.
+/// Returns whether `text` contains `value` as a whole word, and not only as part of a longer value.
 pub(super) fn contains_word(text: &str, value: &str) -> bool {
     let is_word_char = |c: Option<char>| c.is_some_and(char::is_alphanumeric);
     !value.is_empty()

@@ -1,4 +1,4 @@
-//! How times, shares and operations are put into words, the same in every part of a report.
+//! Formats times, percentages and operations, so that all sections of a report use the same wording.
 
 use std::time::Duration;
 
@@ -8,10 +8,10 @@ use netsplit_runtime::clients::shortener::UNEXPECTED_RESPONSE;
 
 pub use crate::recording::format_timestamp;
 
-/// The longest text that a cell shows of a value.
+/// The maximum number of characters of a value in a table cell.
 const MAX_CELL_CHARS: usize = 100;
 
-/// Milliseconds, with a fraction if there is one: for how long something took.
+/// Formats a duration in milliseconds, with three decimals if it is not a whole number.
 pub(crate) fn format_millis(duration: Duration) -> String {
     match duration.subsec_micros() % 1000 {
         0 => format!("{} ms", duration.as_millis()),
@@ -19,7 +19,7 @@ pub(crate) fn format_millis(duration: Duration) -> String {
     }
 }
 
-/// A length of time as one says it: `31.4 s`, `2 s`, `80 ms`.
+/// Formats a duration in rounded form, such as `31.4 s`, `2 s` or `80 ms`.
 pub fn format_duration(duration: Duration) -> String {
     let tenths = (duration.as_millis() + 50) / 100;
     match (tenths / 10, tenths % 10) {
@@ -29,22 +29,22 @@ pub fn format_duration(duration: Duration) -> String {
     }
 }
 
-/// How long after something else: `right after`, `80 ms after`.
+/// Formats the delay after an event, such as `right after` or `80 ms after`.
 pub(crate) fn format_delay(delay: Duration) -> String {
     if delay.is_zero() { "right after".to_owned() } else { format!("{} after", format_duration(delay)) }
 }
 
-/// `None` is a share of nothing.
+/// Formats a value in thousandths as a percentage. `None` means that the total was zero, and is shown as a dash.
 pub(crate) fn format_percent(permille: Option<u32>) -> String {
     permille.map_or_else(|| "–".to_owned(), |share| format!("{}.{}%", share / 10, share % 10))
 }
 
-/// At most so many characters that a table stays a table.
+/// Truncates `text` to a length that fits in a table cell.
 pub(crate) fn truncate(text: &str) -> String {
     truncate_to(text, MAX_CELL_CHARS)
 }
 
-/// At most `max_chars` characters, with an ellipsis for what is left out.
+/// Truncates `text` to `max_chars` characters, and appends an ellipsis if characters were removed.
 pub(crate) fn truncate_to(text: &str, max_chars: usize) -> String {
     match text.char_indices().nth(max_chars) {
         Some((end, _)) => format!("{}…", &text[..end]),
@@ -52,7 +52,8 @@ pub(crate) fn truncate_to(text: &str, max_chars: usize) -> String {
     }
 }
 
-/// A text in which urls lack what all of a run have in common: `…/13/553` for `https://example.com/13/553`.
+/// Replaces the scheme and host of each URL with an ellipsis, because all URLs of a run share them. For example,
+/// `https://example.com/13/553` becomes `…/13/553`.
 pub(crate) fn strip_url_hosts(text: &str) -> String {
     let mut parts = text.split("https://");
     let mut output = parts.next().unwrap_or_default().to_owned();
@@ -63,7 +64,7 @@ pub(crate) fn strip_url_hosts(text: &str) -> String {
     output
 }
 
-/// The beginning of a sentence. A name such as `n5` stays as it is written.
+/// Capitalizes the first letter of `text`, unless the first word contains a digit, as in the node name `n5`.
 pub(crate) fn capitalize(text: &str) -> String {
     if text.split(' ').next().is_some_and(|first| first.contains(|c: char| c.is_ascii_digit())) {
         return text.to_owned();
@@ -72,12 +73,13 @@ pub(crate) fn capitalize(text: &str) -> String {
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }
 
-/// A remark on what a figure does not show; empty if it shows all.
+/// Returns a note that a figure omits `n` items, or an empty string if `n` is zero. `noun` is the singular noun for the
+/// items.
 pub(crate) fn omission_note(n: usize, noun: &str) -> String {
     if n == 0 { String::new() } else { format!(" Not shown: {}.", count(n, noun)) }
 }
 
-/// `a`, `a and b`, `a, b and c`.
+/// Joins items into an English list: `a`, `a and b`, or `a, b and c`. An empty list becomes `nothing`.
 pub fn format_list<S: AsRef<str>>(items: &[S]) -> String {
     match items {
         [] => "nothing".to_owned(),
@@ -89,7 +91,7 @@ pub fn format_list<S: AsRef<str>>(items: &[S]) -> String {
     }
 }
 
-/// The field's word for how an operation ended.
+/// Returns Jepsen's term for the operation's outcome: `ok`, `fail` or `info`. A rejected request is `ok (rejected)`.
 pub(crate) fn outcome(operation: &Operation<'_>) -> &'static str {
     match operation.outcome() {
         Outcome::Ok(response) if response.as_refused().is_some() => "ok (rejected)",
@@ -99,7 +101,7 @@ pub(crate) fn outcome(operation: &Operation<'_>) -> &'static str {
     }
 }
 
-/// The class that colours it.
+/// Returns the CSS class for the operation's outcome: `ok`, `fail` or `info`.
 pub fn outcome_class(operation: &Operation<'_>) -> &'static str {
     match operation.outcome() {
         Outcome::Ok(_) => "ok",
@@ -108,7 +110,7 @@ pub fn outcome_class(operation: &Operation<'_>) -> &'static str {
     }
 }
 
-/// What was asked, of what: `read "k2"`, `write "k2" "a"`, `cas "k2" from "a" to "b"`.
+/// Formats an operation's request, such as `read "k2"`, `write "k2" "a"` or `cas "k2" from "a" to "b"`.
 pub fn format_request(operation: &Operation<'_>) -> String {
     let (f, key, value) = (operation.f(), &operation.invocation.key, &operation.invocation.value);
     match (f, key.is_nil(), value.is_nil(), value.as_list()) {
@@ -121,7 +123,7 @@ pub fn format_request(operation: &Operation<'_>) -> String {
     }
 }
 
-/// What was asked, and what was answered: `write "k2" "a"`, `read "k2" → "a"`.
+/// Formats an operation's request and response, such as `write "k2" "a"` or `read "k2" → "a"`.
 pub(crate) fn format_request_and_response(operation: &Operation<'_>) -> String {
     match format_response(operation) {
         Some(response) => format!("{} → {response}", format_request(operation)),
@@ -129,7 +131,8 @@ pub(crate) fn format_request_and_response(operation: &Operation<'_>) -> String {
     }
 }
 
-/// The answer, where it says more than that there was one.
+/// Formats an operation's result or error. Returns `None` if the response is only an acknowledgment, or if no error was
+/// recorded.
 pub fn format_response(operation: &Operation<'_>) -> Option<String> {
     let Outcome::Ok(result) = operation.outcome() else {
         let error = operation.completion.and_then(|event| event.error.as_deref());
@@ -143,7 +146,7 @@ pub fn format_response(operation: &Operation<'_>) -> Option<String> {
         None if *result == operation.invocation.value && !result.is_nil() => None,
         None if result.is_nil() && operation.f() != "read" => None,
         None => match result.as_list() {
-            // a read of a whole set: its size says more than its first members
+            // For a read of a large set, the size is more useful than the first few elements.
             Some([]) => Some("an empty list".to_owned()),
             Some(items) if items.len() > 6 => Some(format!("{} elements", items.len())),
             _ => Some(result.to_string()),

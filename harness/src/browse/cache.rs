@@ -1,4 +1,4 @@
-//! What the last index knew of the runs in a folder, so that of thousands only those are read that are new or have changed.
+//! A cache of run summaries, so that updating the index reads only new or modified runs.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -12,10 +12,10 @@ use super::runs::{self, Run};
 use crate::capsule;
 use crate::untrusted;
 
-/// Where it stands, in the folder of the index. It can be deleted at any time.
+/// The name of the cache file in the index's directory. The file is safe to delete at any time.
 const FILE: &str = ".runs.json";
 
-/// The runs that were known, and those that are there now.
+/// Run summaries from the previous index update and from the current scan, keyed by run directory.
 #[derive(Default)]
 pub(super) struct RunCache {
     previous: BTreeMap<String, CacheEntry>,
@@ -24,29 +24,30 @@ pub(super) struct RunCache {
 
 #[derive(Serialize, Deserialize)]
 struct CacheFile {
-    /// Another version may read something else from the same files.
+    /// The netsplit version that wrote the cache. Another version may derive different summaries from the same files.
     version: String,
     runs: BTreeMap<String, CacheEntry>,
 }
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 struct CacheEntry {
+    /// The stamps of `capsule.json` and `results.json` at the time that they were read.
     files: [FileStamp; 2],
     run: Run,
 }
 
-/// When a file was last written, since 1970, and how many bytes it has.
+/// A file's modification time (since the Unix epoch) and its size in bytes.
 type FileStamp = (Duration, u64);
 
 impl RunCache {
-    /// Of the index in `root`; nothing if there was none, or none that this version can read.
+    /// Loads the cache from `root`. Returns an empty cache if the file is missing, unreadable or from another version.
     pub(super) fn load(root: &Path) -> RunCache {
         let stored = untrusted::read_json::<CacheFile>(&root.join(FILE)).ok();
         let compatible_cache = stored.filter(|stored| stored.version == env!("CARGO_PKG_VERSION"));
         RunCache { previous: compatible_cache.map(|stored| stored.runs).unwrap_or_default(), current: BTreeMap::new() }
     }
 
-    /// The run in `dir`, which is read only if its files are not those that were read before.
+    /// Returns the summary of the run in `dir`. Reads the run's files only if they have changed since they were cached.
     pub(super) fn get_or_read(&mut self, dir: &Path, name: &str) -> Result<Run, String> {
         let stamps = file_stamp(&dir.join("capsule.json"))
             .and_then(|capsule_stamp| Ok([capsule_stamp, file_stamp(&dir.join("results.json"))?]));
@@ -61,7 +62,7 @@ impl RunCache {
         Ok(run)
     }
 
-    /// Writes down what is there now, for the next index.
+    /// Saves the results of the current scan for the next index update.
     pub(super) fn save(self, root: &Path) -> io::Result<()> {
         if self.current == self.previous {
             return Ok(());
@@ -73,6 +74,6 @@ impl RunCache {
 
 fn file_stamp(file: &Path) -> io::Result<FileStamp> {
     let metadata = fs::metadata(file)?;
-    // Before 1970 no run was written.
+    // No run has a modification time before the Unix epoch, so the fallback value does not matter.
     Ok((metadata.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default(), metadata.len()))
 }

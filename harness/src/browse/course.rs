@@ -1,4 +1,4 @@
-//! The course: six lessons, then exercises with answers.
+//! The course section of the index page: six lessons, followed by exercises with answers.
 
 use std::path::Path;
 
@@ -6,7 +6,7 @@ use maud::{Markup, html};
 
 use netsplit_compare::lessons;
 
-/// Something to find out alone, with an answer to compare with one's own.
+/// A self-study exercise with a model answer.
 struct Exercise {
     question: &'static str,
     command: &'static str,
@@ -38,12 +38,12 @@ const EXERCISES: [Exercise; 4] = [
 
 pub(super) const TITLE: &str = "Six lessons in distributed systems";
 
-/// Whether the lessons are in this folder.
+/// Returns `true` if `root` contains all of the lesson files.
 pub(super) fn exists_in(root: &Path) -> bool {
     lessons::all().all(|lesson| root.join(lesson.path).is_file())
 }
 
-/// What a teacher sends out: what this is, and for whom.
+/// Renders the page header, which introduces the course and its intended audience.
 pub(super) fn header() -> Markup {
     html! {
         h1 { (TITLE) }
@@ -55,7 +55,7 @@ pub(super) fn header() -> Markup {
     }
 }
 
-/// The lessons, then the exercises.
+/// Renders the list of lessons, the exercises and the notes for teachers.
 pub(super) fn section() -> Markup {
     html! {
         ol.course {
@@ -90,7 +90,7 @@ mod tests {
     use crate::plan::case::Case;
     use crate::registry::Registry;
 
-    /// What the answer says of its first run: the anomaly, or that there is none.
+    /// The anomaly, if any, that each exercise's answer claims for seed 0.
     const EXPECTED_ANOMALIES: [Option<&str>; 4] = [Some("below-lower-bound"), None, None, Some("lost")];
 
     #[test]

@@ -1,4 +1,5 @@
-//! Which runs somebody asks for, and in which order: what the index's form sends where there is no JavaScript.
+//! Server-side filtering and sorting of runs. The index page's form submits these parameters when JavaScript is
+//! disabled.
 
 use std::cmp::Ordering;
 
@@ -7,30 +8,30 @@ use serde::Deserialize;
 use super::index::COLUMNS;
 use super::runs::Run;
 
-/// What is asked for; an empty field asks for nothing.
+/// The filter and sort order from a query string. An empty field matches every run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub(super) struct RunFilter {
-    /// Words that all have to stand somewhere in the row.
+    /// Text that must appear somewhere in the row, ignoring case.
     pub(super) search: String,
-    /// The system.
+    /// The system name to match.
     pub(super) system: String,
-    /// The workload.
+    /// The workload name to match.
     pub(super) workload: String,
-    /// The nemesis.
+    /// The nemesis name to match.
     pub(super) nemesis: String,
-    /// The verdict.
+    /// The verdict to match.
     pub(super) verdict: String,
-    /// An anomaly that was found.
+    /// An anomaly that the run must have.
     pub(super) anomaly: String,
     /// The name of the column to sort by.
     pub(super) sort: String,
-    /// Whether the largest comes first.
+    /// Whether to sort in descending order.
     pub(super) down: bool,
 }
 
 impl RunFilter {
-    /// Whether a run is asked for.
+    /// Returns `true` if the run matches every field of the filter.
     pub(super) fn matches(&self, run: &Run) -> bool {
         let field_matches = |expected: &str, actual: &str| expected.is_empty() || expected == actual;
         field_matches(&self.system, &run.system)
@@ -46,7 +47,7 @@ impl RunFilter {
         row.join(" ").contains(&self.search.trim().to_lowercase())
     }
 
-    /// Puts the runs in the order that is asked for; a run without the number that it is sorted by stands last.
+    /// Sorts the runs by the selected column. Runs that have no value in a numeric column come last.
     pub(super) fn sort(&self, runs: &mut [Run]) {
         let Some(column) = COLUMNS.iter().find(|column| column.name == self.sort) else { return };
         let apply_direction = |order: Ordering| if self.down { order.reverse() } else { order };

@@ -1,4 +1,4 @@
-//! The index: a page that lists runs, with links to what each left behind.
+//! The index page, which lists runs and links to their output files.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -17,10 +17,10 @@ use crate::report::layout::{Page, TABLE_SCRIPT};
 use netsplit_compare::comparison::page::ANALYSES_PATH;
 use netsplit_report::table::sortable::{self, Column};
 
-/// The name of the index as a file.
+/// The file name of the index page.
 pub const FILE: &str = "index.html";
 
-/// The columns, without the links.
+/// The table's columns, excluding the column of file links.
 pub(super) const COLUMNS: &[Column<Run>] = &[
     Column { name: "system", about: "The system under test.", text: |run| run.system.clone(), key: None },
     Column {
@@ -73,10 +73,10 @@ pub(super) const COLUMNS: &[Column<Run>] = &[
     },
 ];
 
-/// A run may have shown many anomalies: they do not push the other columns out of the window.
+/// CSS that keeps a long list of anomalies from pushing the other columns out of the window.
 const STYLE: &str = include_str!("index.css");
 
-/// A count as a number to sort by.
+/// Converts a count to a sort key, saturating at `u32::MAX`.
 fn sort_key(count: u64) -> f64 {
     f64::from(u32::try_from(count).unwrap_or(u32::MAX))
 }
@@ -89,7 +89,7 @@ fn format_availability(run: &Run) -> String {
     run.answered_permille.map_or_else(|| "–".to_owned(), |permille| format!("{}.{}%", permille / 10, permille % 10))
 }
 
-/// What else a folder of results may hold.
+/// Other files that a results directory may contain, each with its link text.
 const RELATED_PAGES: [(&str, &str); 6] = [
     ("matrix.html", "Comparison of the example systems"),
     ("servers.md", "Reproductions of published findings in real servers"),
@@ -99,12 +99,12 @@ const RELATED_PAGES: [(&str, &str); 6] = [
     ("README.md", "Guide to these results"),
 ];
 
-/// Writes the index of the runs in the folders `subdirs` of `root` into `root`, whole or not at all.
+/// Atomically writes an index page into `root`. The page lists the runs in the subdirectories `subdirs`.
 pub fn write(root: &Path, subdirs: &[&str]) -> io::Result<()> {
     capsule::write_atomically(&root.join(FILE), text(root, subdirs)?)
 }
 
-/// Writes the index of all runs in a folder anew, and reads only those that are new since the last time.
+/// Rewrites the index of all runs under `root`. Runs that are unchanged since the last update come from the cache.
 pub fn update(root: &Path) -> io::Result<()> {
     let mut cache = RunCache::load(root);
     let runs = Runs::scan_cached(root, &[""], &mut cache);
@@ -112,12 +112,13 @@ pub fn update(root: &Path) -> io::Result<()> {
     cache.save(root)
 }
 
-/// What is written.
+/// Returns the HTML that [`write()`] would write.
 pub fn text(root: &Path, subdirs: &[&str]) -> io::Result<String> {
     Ok(page(root, &Runs::scan(root, subdirs)?, None))
 }
 
-/// The index as a page; with a `filter` it is one that can be asked others.
+/// Renders the index page. `filter` is `Some` when the page is served over HTTP, which lets the form submit new
+/// filters.
 pub(super) fn page(root: &Path, runs: &Runs, filter: Option<&RunFilter>) -> String {
     let runs_and_columns = html! {
         (all_runs(runs, filter))
@@ -129,7 +130,7 @@ pub(super) fn page(root: &Path, runs: &Runs, filter: Option<&RunFilter>) -> Stri
             (course::section())
             h2 #runs { "More results" }
             (related_links(root))
-            // who asks a question wants the table
+            // A user who applies a filter wants to see the table, so expand it.
             details open[filter.is_some()] { summary { "Gallery: " (count(runs.all.len(), "small failing run")) } (runs_and_columns) }
         };
         (course::TITLE, course::header(), main)
@@ -166,11 +167,13 @@ fn all_runs(runs: &Runs, filter: Option<&RunFilter>) -> Markup {
     }
 }
 
-/// So many runs that end alike are read one by one.
+/// The maximum number of similar runs that are listed individually. Larger groups are collapsed.
 const MAX_SIMILAR_RUNS: usize = 5;
 
-/// Where many runs show nothing but that nodes did not come back from one kind of fault: those runs, and the others. Who asks a question
-/// is answered by all.
+/// Splits the runs into `(collapsed, listed)`.
+///
+/// A run is collapsed if it only failed to recover, and more than `MAX_SIMILAR_RUNS` runs with the same nemesis did so.
+/// No run is collapsed when a filter is present.
 fn partition_similar<'r>(runs: &'r [Run], filter: Option<&RunFilter>) -> (Vec<&'r Run>, Vec<&'r Run>) {
     let only_failed_to_recover = |run: &Run| run.verdict == Overall::Liveness && run.anomalies.len() == 1;
     let should_collapse = |run: &&Run| {
@@ -180,7 +183,7 @@ fn partition_similar<'r>(runs: &'r [Run], filter: Option<&RunFilter>) -> (Vec<&'
     runs.iter().partition(should_collapse)
 }
 
-/// Runs that end alike, each with a link to its report.
+/// Renders a collapsed group for each nemesis, with a link to each run's report.
 fn collapsed_groups(runs: &[&Run]) -> Markup {
     let nemeses: BTreeSet<&str> = runs.iter().map(|run| run.nemesis.as_str()).collect();
     html! {
@@ -194,7 +197,8 @@ fn collapsed_groups(runs: &[&Run]) -> Markup {
     }
 }
 
-/// The fields; a file hides them until the script is there that they need, and who serves it answers them itself.
+/// Renders the filter form. In a static file, the form stays hidden until the script that handles it loads. Over HTTP,
+/// the server handles the form.
 fn filter_form(runs: &[&Run], filter: Option<&RunFilter>) -> Markup {
     let current_filter = filter.cloned().unwrap_or_default();
     let distinct_values =
@@ -232,7 +236,7 @@ fn filter_form(runs: &[&Run], filter: Option<&RunFilter>) -> Markup {
     }
 }
 
-/// Returns the text of a filter option. The verdict filter submits stored values, but displays the names for people.
+/// Returns the text of a filter option. The verdict filter submits stored values but displays human-readable labels.
 fn option_label<'v>(filter: &str, value: &'v str) -> &'v str {
     match (filter, value) {
         ("verdict", "liveness") => Overall::Liveness.label(),
@@ -258,7 +262,7 @@ fn runs_table(runs: &[&Run], filter: Option<&RunFilter>) -> Markup {
 fn row(run: &Run, is_hidden: bool) -> Markup {
     let anomalies: Vec<String> =
         run.anomalies.iter().map(|anomaly| anomaly.replace(char::is_whitespace, "-")).collect();
-    // The links to all files stand last, where a narrow window does not show them.
+    // The file links are in the last column, which a narrow window hides, so the first cell also links to the report.
     let report = format!("{}/{REPORT}", encode_path(&run.folder));
     let report = run.files.contains(&REPORT).then_some(report.as_str());
     html! {
@@ -272,7 +276,8 @@ fn row(run: &Run, is_hidden: bool) -> Markup {
     }
 }
 
-/// A folder as a relative link: what is not plain in it is encoded, so that no name becomes a scheme or a question.
+/// Converts a directory path to a relative URL. Special characters are percent-encoded, so that a name cannot be read
+/// as a URL scheme or a query string.
 pub(super) fn encode_path(dir: &str) -> String {
     let is_url_safe = |byte: u8| byte.is_ascii_alphanumeric() || b"-_./".contains(&byte);
     dir.bytes()

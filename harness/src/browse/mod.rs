@@ -1,14 +1,14 @@
-//! The folder of runs, for a browser: an index of all runs, as a file and over HTTP.
+//! Browsing a directory of runs. The index of runs is available as a static file and over HTTP.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`runs`] | the runs that a folder holds, as their files tell of them |
-//! | [`index`], `course` | the page that lists them, and a course through some of the gallery |
-//! | `known` | what the last index knew of them |
-//! | [`filter`] | which of them somebody asks for, and in which order |
-//! | [`resolve`] | the file that a path names, if it is inside the folder |
-//! | `regenerate` | the report of a run that kept none |
-//! | [`serve`] | the folder over HTTP, for this machine only |
+//! | [`runs`] | Finds the runs in a directory and summarizes them. |
+//! | [`index`], `course` | Render the index page and its course section. |
+//! | `known` | Caches run summaries between index updates. |
+//! | [`filter`] | Filters and sorts runs. |
+//! | [`resolve`] | Resolves request paths within the served directory. |
+//! | `regenerate` | Regenerates missing reports. |
+//! | [`serve`] | Serves the directory over HTTP on localhost. |
 
 mod cache;
 mod course;

@@ -1,4 +1,4 @@
-//! The report of a run that kept none: `netsplit run` leaves those of many valid runs out, and a run can be had again.
+//! Regenerates a missing report by replaying the run. `netsplit run` omits the reports of valid runs in large batches.
 
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
@@ -8,19 +8,19 @@ use crate::capsule::Capsule;
 use crate::pipeline::Trial;
 use crate::registry::Registry;
 
-/// One at a time: whoever opens many pages at once waits, and other runs of this machine go on.
+/// Serializes replays, so that opening many reports at once does not starve other runs on this machine.
 static REPLAY_LOCK: Mutex<()> = Mutex::new(());
 
-/// Whether a folder holds a run whose report can be made.
+/// Returns `true` if the directory has a capsule but no report.
 pub(super) fn has_missing_report(dir: &Path) -> bool {
     dir.join("capsule.json").is_file() && !dir.join(REPORT).exists()
 }
 
-/// The page; an `Err` says why there is none.
+/// Replays the run and returns its HTML report, or an error message for the user.
 pub(super) async fn report(dir: &Path) -> Result<Vec<u8>, String> {
     let (sender, receiver) = tokio::sync::oneshot::channel();
     let dir = dir.to_owned();
-    // A run has a runtime of its own, which can't begin within another.
+    // A run creates its own tokio runtime, and runtimes cannot be nested, so the replay needs a separate thread.
     std::thread::spawn(move || {
         let _guard = REPLAY_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
         sender.send(replay_and_render(&dir))

@@ -1,14 +1,15 @@
-//! The file that a path names, if it is inside the folder that is served.
+//! Resolves request paths without allowing access outside the served directory.
 
 use std::path::{Component, Path, PathBuf};
 
 use crate::capsule::resolve_latest;
 
-/// The file or folder that `request_path`, the decoded path of a request, names below `root`. `None` for whatever is
-/// not there, is hidden, or is not inside `root` when every link is followed. What is served is what was looked at: the
-/// path is returned with its links resolved.
+/// Resolves `request_path`, the decoded path of a request, to a file or directory under `root`.
+///
+/// Returns `None` if the path does not exist, is hidden, or is outside `root` after following symlinks. The returned
+/// path is canonical, so the caller serves the same path that was checked.
 pub(super) fn resolve_under(root: &Path, request_path: &str) -> Option<PathBuf> {
-    // a backslash parts names on some systems, and none of our files has one
+    // A backslash is a path separator on some platforms, and netsplit never uses it in a file name.
     if request_path.contains(['\\', '\0']) {
         return None;
     }
@@ -70,7 +71,7 @@ mod tests {
         for forbidden_path in ["runs/stolen", "up/secret", "up"] {
             assert!(resolve_under(&root, forbidden_path).is_none(), "{forbidden_path}");
         }
-        // a folder beside it whose name begins like the root's
+        // A sibling directory whose name starts with the root's name is still outside the root.
         std::fs::create_dir(dir.path().join("results-of-others")).unwrap();
         symlink("../results-of-others", root.join("others")).unwrap();
         assert!(resolve_under(&root, "others").is_none());

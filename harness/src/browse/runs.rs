@@ -1,4 +1,4 @@
-//! The runs that a folder holds, as their capsules and results tell of them.
+//! Finds the runs in a directory and summarizes each run from its capsule and results.
 
 use std::fs;
 use std::io;
@@ -11,63 +11,64 @@ use super::cache::RunCache;
 use crate::judge::{Overall, Results, total_operations};
 use crate::untrusted;
 
-/// Folders are looked through to this depth.
+/// The maximum directory depth to search for runs.
 const MAX_DEPTH: usize = 3;
 
-/// The page that tells a run.
+/// The file name of a run's HTML report.
 pub(super) const REPORT: &str = "report.html";
 
-/// What is served of a run, with what a person calls it.
+/// The files of a run that the index links to, each with its link text.
 pub(super) const FILES: [(&str, &str); 4] =
     [(REPORT, "report"), ("history.jsonl", "history"), ("log.txt", "log"), ("capsule.json", "capsule")];
 
-/// The longest name that is shown, in characters: longer ones are nobody's, or have an end that is shown in the report.
+/// The maximum displayed length of a name, in characters. The report shows longer names in full.
 const MAX_NAME_CHARS: usize = 80;
 
-/// A run, as a row of the index shows it.
+/// The summary of a run, shown as one row of the index.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Run {
-    /// Its folder, from the folder that was looked through; its parts are joined by `/`.
+    /// The run's directory, relative to the root of the search, with `/` as the separator.
     pub folder: String,
-    /// The system.
+    /// The name of the system under test.
     pub system: String,
-    /// The workload.
+    /// The name of the workload.
     pub workload: String,
-    /// The nemesis.
+    /// The name of the nemesis.
     pub nemesis: String,
-    /// The seed.
+    /// The run's random seed.
     pub seed: u64,
-    /// What the run shows.
+    /// The run's overall verdict.
     pub verdict: Overall,
-    /// What was found, each kind once, in the order of the evidence.
+    /// The types of anomaly that were found, without duplicates, in the order of the evidence.
     pub anomalies: Vec<String>,
-    /// How many operations clients asked for.
+    /// The number of operations that the clients attempted.
     pub operations: u64,
-    /// How many of a thousand were answered; `None` of none.
+    /// Availability in parts per thousand, or `None` if there were no operations.
     pub answered_permille: Option<u32>,
-    /// Faults that hit something, and all.
+    /// The number of faults that had an effect, and the total number of faults.
     pub faults: (usize, usize),
-    /// Which of the files that are served it has.
+    /// The names of the linkable files that exist in the run's directory.
     #[serde(skip)]
     pub files: Vec<&'static str>,
 }
 
-/// The runs of a folder.
+/// The runs found in a directory tree.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Runs {
-    /// In the order of their folders' names.
+    /// The readable runs, sorted by directory name.
     pub all: Vec<Run>,
-    /// Folders that look like a run and can't be read, with the reason.
+    /// Directories that could not be read, each with its error message.
     pub unreadable: Vec<(String, String)>,
 }
 
 impl Runs {
-    /// Those below `root/below`, for every `below`; their folders are given from `root`. Links are not followed.
+    /// Finds the runs in the given subdirectories of `root`, without following symlinks. Run directories are reported
+    /// relative to `root`.
     pub fn scan(root: &Path, below: &[&str]) -> io::Result<Runs> {
         Ok(Runs::scan_cached(root, below, &mut RunCache::default()))
     }
 
-    /// The same, without a look into the files of those that are known.
+    /// Like [`Runs::scan`], but takes unchanged runs from the cache instead of reading their files.
     pub(super) fn scan_cached(root: &Path, subdirs: &[&str], cache: &mut RunCache) -> Runs {
         let mut runs = Runs::default();
         for subdir in subdirs {
@@ -91,7 +92,7 @@ impl Runs {
         if depth == MAX_DEPTH {
             return;
         }
-        // One that can't be read, or is gone by now, hides no other.
+        // A directory that is unreadable or was just deleted must not stop the scan.
         match list_subdirs(dir) {
             Ok(subdirs) => subdirs.iter().for_each(|subdirs| self.scan_dir(root, subdirs, depth + 1, cache)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -100,7 +101,7 @@ impl Runs {
     }
 }
 
-/// The folders in a folder that a run may be in, in the order of their names.
+/// Returns the subdirectories that may contain runs, sorted by name. Skips hidden and unfinished directories.
 fn list_subdirs(dir: &Path) -> io::Result<Vec<PathBuf>> {
     let mut subdirs = Vec::new();
     for entry in fs::read_dir(dir)? {
@@ -120,7 +121,8 @@ fn relative_name(root: &Path, dir: &Path) -> String {
     relative_path.components().map(|part| part.as_os_str().to_string_lossy()).collect::<Vec<_>>().join("/")
 }
 
-/// What the index needs of a capsule. It is not checked: it may be of a system that is not registered here.
+/// The capsule fields that the index needs. They are not validated, because the system may not be registered in this
+/// binary.
 #[derive(Deserialize)]
 struct Capsule {
     verdict: Overall,
@@ -135,7 +137,7 @@ struct Plan {
     seed: u64,
 }
 
-/// The run in a folder, by what its files tell.
+/// Reads the summary of the run in `dir` from its capsule and results.
 pub(super) fn read_run(dir: &Path, name: &str) -> Result<Run, String> {
     let Capsule { verdict, plan } = read_json(&dir.join("capsule.json"))?;
     let results: Results = read_json(&dir.join("results.json"))?;
@@ -164,12 +166,12 @@ pub(super) fn read_run(dir: &Path, name: &str) -> Result<Run, String> {
     })
 }
 
-/// Which of the files that are served a folder has.
+/// Returns the entries of `FILES` that exist in the directory.
 pub(super) fn existing_files(dir: &Path) -> Vec<&'static str> {
     FILES.iter().map(|(file, _)| *file).filter(|file| dir.join(file).is_file()).collect()
 }
 
-/// A name from a file that may be untrusted.
+/// Sanitizes and truncates a name from an untrusted file.
 fn sanitize_name(name: &str) -> String {
     untrusted::sanitize(name, MAX_NAME_CHARS)
 }

@@ -1,7 +1,8 @@
-//! The folder over HTTP, for this machine only.
+//! Serves a results directory over HTTP on localhost.
 //!
-//! Files may come from anywhere: a browser is told to load nothing, to run no script but ours, and to take no file for
-//! what it is not. A page elsewhere that has its own name point at this machine (DNS rebinding) is not answered.
+//! The files are untrusted. Response headers therefore forbid the browser from loading external resources, running
+//! scripts other than netsplit's, and sniffing content types. Requests for other host names are rejected to prevent DNS
+//! rebinding.
 
 use std::fs;
 use std::io;
@@ -26,19 +27,19 @@ use crate::report::layout::{TABLE_SCRIPT, content_security_policy};
 use crate::untrusted;
 use netsplit_compare::lessons;
 
-/// A socket of this machine that nobody else can reach, and the address of its page; port 0 takes any that is free.
+/// Binds to `port` on the loopback interface, and returns the listener and its address. Port 0 selects any free port.
 pub async fn listen(port: u16) -> io::Result<(TcpListener, SocketAddr)> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;
     let address = listener.local_addr()?;
     Ok((listener, address))
 }
 
-/// Serves `root` until the process ends.
+/// Serves `root` until the process exits.
 pub async fn serve(listener: TcpListener, root: PathBuf) -> io::Result<()> {
     axum::serve(listener, router(root)).await
 }
 
-/// What is answered.
+/// Builds the HTTP routes for the directory `root`.
 pub(super) fn router(root: PathBuf) -> Router {
     Router::new()
         .route("/", get(serve_index))
@@ -49,12 +50,12 @@ pub(super) fn router(root: PathBuf) -> Router {
 
 type Root = State<Arc<PathBuf>>;
 
-/// The index of what is there now.
+/// Scans the directory and responds with an up-to-date index page.
 async fn serve_index(State(root): Root, Query(filter): Query<RunFilter>) -> Response {
     match Runs::scan(&root, &[""]) {
         Ok(mut runs) => {
             for run in &mut runs.all {
-                // Its report is made when it is opened.
+                // Always link to the report. A missing report is generated on request.
                 if !run.files.contains(&REPORT) {
                     run.files.insert(0, REPORT);
                 }
@@ -66,7 +67,7 @@ async fn serve_index(State(root): Root, Query(filter): Query<RunFilter>) -> Resp
     }
 }
 
-/// A file; of a folder its report.
+/// Serves a file. A request for a run directory is redirected to the run's report.
 async fn serve_file(State(root): Root, Asked(path): Asked<String>) -> Response {
     let Some(resolved_path) = resolve_under(&root, &path) else {
         let dir = path.strip_suffix("/report.html").and_then(|dir| resolve_under(&root, dir));
@@ -89,7 +90,7 @@ async fn serve_file(State(root): Root, Asked(path): Asked<String>) -> Response {
     }
 }
 
-/// The largest file that is served: it is held in memory, and no browser shows a longer text.
+/// The maximum size of a served file. The whole file is held in memory, and browsers cannot display larger text files.
 const MAX_FILE_BYTES: u64 = 256 << 20;
 
 fn too_large(path: &Path) -> Response {
@@ -114,7 +115,7 @@ fn html_response(bytes: Vec<u8>, allow_forms: bool) -> Response {
     (headers, bytes).into_response()
 }
 
-/// A page as a page, text as text, and anything else as something to be kept.
+/// Sets the content type from the file extension. Files of unknown type are served as downloads.
 fn file_response(path: &Path, bytes: Vec<u8>) -> Response {
     let content_type = match path.extension().and_then(|extension| extension.to_str()) {
         Some("html") => return html_response(bytes, false),
@@ -125,7 +126,7 @@ fn file_response(path: &Path, bytes: Vec<u8>) -> Response {
     ([(header::CONTENT_TYPE, content_type)], bytes).into_response()
 }
 
-/// What every answer says, and who gets none.
+/// Middleware that rejects requests for hosts other than localhost, and adds security headers to the response.
 async fn security_middleware(request: Request, next: Next) -> Response {
     let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
     let name = host.rsplit_once(':').map_or(host, |(name, _port)| name);

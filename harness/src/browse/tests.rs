@@ -1,4 +1,4 @@
-//! The index lists what is there, and what is served is what is inside.
+//! Tests for the contents of the index page, and for the HTTP server's access restrictions.
 
 use std::path::Path;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
 
-/// A short run, written as `netsplit run` does.
+/// Executes a short run and writes its output as `netsplit run` does.
 fn write_run(root: &Path, dir: &str, system: &str) {
     let time_limit = Duration::from_secs(2);
     let config = Config { system: system.into(), nemesis: "none".into(), time_limit, ..Config::default() };
@@ -21,7 +21,7 @@ fn write_run(root: &Path, dir: &str, system: &str) {
     trial.write(&root.join(dir), None).unwrap();
 }
 
-/// A folder with a valid and an invalid run.
+/// Creates a directory that contains one valid run and one invalid run.
 fn two_runs() -> tempfile::TempDir {
     let root = tempfile::tempdir().unwrap();
     write_run(root.path(), "runs/b", "redis");
@@ -146,7 +146,7 @@ fn index_file_is_complete_and_deterministic() {
     assert_eq!(page, write_index());
 }
 
-/// Asks the router for a path, as a client would write it on the wire.
+/// Sends a raw HTTP GET request to a new server. Returns the status code, the lowercased headers and the body.
 fn http_get(root: &Path, target: &str, host: &str) -> (u16, String, String) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(async {

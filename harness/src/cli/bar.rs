@@ -1,4 +1,4 @@
-//! How far a command is that does many runs: a bar, shown on a terminal only.
+//! Progress bars for commands that execute many runs. The bars are shown only on a terminal.
 
 use indicatif::{ProgressBar, ProgressStyle};
 
@@ -7,7 +7,7 @@ use crate::report::count;
 use crate::shrink::Size;
 use netsplit_campaign::jobs::Jobs;
 
-/// The bar of so many runs; a single one has none.
+/// Creates a progress bar for `total` runs. The bar is hidden for a single run.
 pub(super) fn progress(total: u64) -> ProgressBar {
     if total == 1 {
         return ProgressBar::hidden();
@@ -17,19 +17,19 @@ pub(super) fn progress(total: u64) -> ProgressBar {
     ProgressBar::new(total).with_style(style)
 }
 
-/// A search for a smaller run, of which nobody knows how long it takes.
+/// Creates a spinner for shrinking, whose duration is not known in advance.
 pub(super) fn shrink_spinner() -> ProgressBar {
     ProgressBar::new_spinner()
 }
 
-/// The smallest run so far.
+/// Updates the spinner with the size of the smallest failing run so far.
 pub(super) fn show_shrink_progress(bar: &ProgressBar, size: &Size, runs: usize) {
     let (faults, operations) = (count(size.faults, "fault"), count(size.operations, "operation"));
     bar.set_message(format!("shrinking: {faults}, {operations} after {}", count(runs, "run")));
     bar.tick();
 }
 
-/// Does `work` with so many jobs, which an interrupt stops, and shows how far each of its parts is.
+/// Calls `work` with a progress bar and a pool of `parallelism` parallel jobs. An interrupt stops the jobs.
 pub(super) fn with_bar<T>(parallelism: usize, work: impl FnOnce(&Jobs<'_>, &ProgressBar) -> T) -> T {
     let bar = progress(0);
     let update_bar = |done, total| {

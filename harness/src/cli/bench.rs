@@ -1,4 +1,5 @@
-//! `netsplit bench`: how fast runs are on this machine, where the time goes, and what more nodes cost.
+//! `netsplit bench`: measures simulation speed on this machine, breaks down the CPU time, and shows how it scales with
+//! cluster size.
 
 use super::CliError;
 use super::output::print_info;
@@ -50,7 +51,7 @@ const COLUMNS: [&str; 11] = [
     "drawing and judging %",
 ];
 
-/// The standard run: all defaults, of the first system.
+/// Benchmarks the first registered system with the default settings at each cluster size.
 pub(super) fn bench(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let Some(config) = Config::for_first_system(registry) else {
         return Err(CliError::usage("no system is registered"));
@@ -58,7 +59,7 @@ pub(super) fn bench(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     let measure = |nodes: usize, runs: u32| {
         Speed::measure(&Config { nodes, ..config.clone() }, runs, registry).map_err(CliError::usage)
     };
-    // The first run of a process also pays for what is set up once.
+    // Do a warm-up run, because the first run in a process includes one-time initialization.
     let default_nodes = config.nodes;
     measure(default_nodes, 1)?;
     let baseline = measure(default_nodes, arguments.runs)?;

@@ -1,4 +1,4 @@
-//! `netsplit bisect`: the commit that brought a bug, by `git bisect` over the run that shows it.
+//! `netsplit bisect`: finds the commit that introduced a bug, by replaying a failing run under `git bisect`.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -29,7 +29,8 @@ Exit codes:
   70   internal error, such as a failed git command
   130  interrupted";
 
-/// Done at every commit: `$0` replays the capsule `$1` after the commands `$2`. Of `git bisect run`, 125 passes a commit over.
+/// The shell script that `git bisect run` executes at each commit. It runs the build command `$2`, and then replays the
+/// capsule `$1` with the netsplit binary `$0`. Exit code 125 makes git skip the commit.
 const STEP_SCRIPT: &str = "\
 (eval \"$2\") || exit 125
 \"$0\" replay \"$1\" --quiet
@@ -67,7 +68,7 @@ pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8, C
         return Err(CliError::usage("the working tree has uncommitted changes; commit or stash them before bisecting"));
     }
     let program = std::env::current_exe().map_err(CliError::internal)?;
-    // Earlier commits may not have the capsule.
+    // Copy the capsule out of the repository, because earlier commits may not contain it.
     let temp_dir = tempfile::tempdir().map_err(CliError::internal)?;
     let capsule_copy = temp_dir.path().join("bug.json");
     save_regression_test(&path, &capsule_copy, registry)?;
@@ -108,7 +109,8 @@ pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     Ok(0)
 }
 
-/// Keeps the run at `path` for the bug that it shows now.
+/// Replays the run at `path` and saves it to `capsule_copy` as a regression test. Fails if the run has no current or
+/// recorded bug.
 fn save_regression_test(path: &Path, capsule_copy: &Path, registry: &Registry) -> Result<(), CliError> {
     let (capsule, trial) = replay::rerun(path, registry)?;
     if trial.signatures().is_empty() && capsule.bug.is_none() {
@@ -121,7 +123,7 @@ fn save_regression_test(path: &Path, capsule_copy: &Path, registry: &Registry) -
     result.map(drop).map_err(|error| CliError::internal(format!("{}: {error}", capsule_copy.display())))
 }
 
-/// The commit of the campaign before the one that found the run at `path`, if it is new in that one.
+/// Returns the commit that the previous campaign tested, if the run at `path` is a new finding of its campaign.
 fn previous_campaign_commit(path: &Path) -> Option<String> {
     let campaign = path.parent()?.parent()?.parent()?;
     let name = path.parent()?.file_name()?.to_string_lossy().into_owned();
@@ -132,7 +134,7 @@ fn previous_campaign_commit(path: &Path) -> Option<String> {
     commits::parse_hash(&since.commit?).map(str::to_owned)
 }
 
-/// The whole number of the commit that somebody names.
+/// Resolves a revision name to a full commit hash.
 fn resolve_commit(name: &str) -> Result<String, CliError> {
     let output = git(&["rev-parse", "--verify", "--quiet", "--end-of-options", &format!("{name}^{{commit}}")])?;
     let commit = String::from_utf8_lossy(&output.stdout).trim().to_owned();
@@ -142,7 +144,7 @@ fn resolve_commit(name: &str) -> Result<String, CliError> {
     Err(CliError::usage(format!("`{}` is not a commit in the current git repository", name.escape_debug())))
 }
 
-/// What git says to this; an `Err` if it refuses.
+/// Runs git and returns its standard output. Fails if git exits with a nonzero status.
 fn git_stdout(arguments: &[&str]) -> Result<String, CliError> {
     let output = git(arguments)?;
     if output.status.success() {

@@ -1,4 +1,4 @@
-//! `netsplit check`: judges a recorded history, of any source.
+//! `netsplit check`: checks a history that was recorded by netsplit or by another tool.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -49,7 +49,8 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "FORMAT", value_parser = PossibleValuesParser::new(Format::ALL.map(Format::name)))]
     input_format: Option<String>,
     /// Output format: text, or one JSON document per line
-    // The identifier is the one of `output`, which this replaces: in version 0.1.0 it named the history's format too.
+    // This argument has the same ID as the global `--format` in `output`, and overrides it. For compatibility with
+    // version 0.1.0, it also accepts the name of a history format.
     #[arg(long, value_parser = format_parser())]
     format: Option<String>,
     /// Find the strongest consistency model that a register history satisfies
@@ -73,7 +74,7 @@ impl Arguments {
     }
 }
 
-/// All that `--format` can be.
+/// Returns the parser for `--format`. History formats are accepted for compatibility, but hidden from the help.
 fn format_parser() -> PossibleValuesParser {
     let history_formats = Format::ALL.map(Format::name);
     let is_history_only = |name: &&str| !output::FORMATS.contains(name);
@@ -81,7 +82,7 @@ fn format_parser() -> PossibleValuesParser {
     PossibleValuesParser::new(output::FORMATS.into_iter().map(PossibleValue::new).chain(hidden))
 }
 
-/// [`Engine`] as an argument.
+/// The command-line representation of [`Engine`].
 #[derive(Clone, Copy, clap::ValueEnum)]
 enum EngineArg {
     /// netsplit's fast (near-linear-time) algorithm. Falls back to `general` for histories that the fast algorithm
@@ -139,7 +140,7 @@ pub(super) fn check(arguments: &Arguments) -> Result<u8, CliError> {
     Ok(report_verdict(&history, &model, &judgement, history_size(&imported.history)))
 }
 
-/// Tells the verdict; returns the exit code.
+/// Prints the verdict and returns the exit code.
 pub(super) fn report_verdict(path: &Path, model: &str, judgement: &Judgement, size: HistorySize) -> u8 {
     print_verdict(model, judgement, &format_size(size));
     let exit_code = overall_verdict(&judgement.verdict).exit_code();
@@ -148,7 +149,7 @@ pub(super) fn report_verdict(path: &Path, model: &str, judgement: &Judgement, si
     exit_code
 }
 
-/// The model where none is named; its name is printed.
+/// Infers the model when `--model` is omitted, and prints which model was chosen.
 fn infer_model(path: &Path, imported: &Imported) -> Result<String, CliError> {
     let Some((model, reason)) = source::infer_model(path, &imported.history) else {
         let candidates = fitting::models(&imported.history);
@@ -165,7 +166,8 @@ fn infer_model(path: &Path, imported: &Imported) -> Result<String, CliError> {
     Ok(model.to_owned())
 }
 
-/// Refuses a model that lacks an operation of the history, if there is one that has them all.
+/// Returns an error if the history has an operation that the model does not support, and some other model supports
+/// every operation.
 pub(super) fn validate_operations(path: &Path, model: &str, history: &History) -> Result<(), CliError> {
     let Some(unknown_op) = fitting::unknown_operation(model, history) else { return Ok(()) };
     let alternatives: Vec<String> = fitting::models(history).iter().map(|model| format!("`{model}`")).collect();
@@ -179,7 +181,7 @@ pub(super) fn validate_operations(path: &Path, model: &str, history: &History) -
     )))
 }
 
-/// As many remarks on a history are printed.
+/// The maximum number of warnings to print about a history.
 const MAX_WARNINGS: usize = 5;
 
 pub(super) fn print_warnings(path: &Path, warnings: &[String]) {
@@ -188,7 +190,7 @@ pub(super) fn print_warnings(path: &Path, warnings: &[String]) {
     }
 }
 
-/// Reads, lints and judges one file.
+/// Reads, lints and checks a history file.
 pub(super) fn check_file(
     path: &Path,
     model: &str,
@@ -199,7 +201,7 @@ pub(super) fn check_file(
     check_imported(path, &read_history(path, format, Some(model))?, model, init, options)
 }
 
-/// Judges a history that was read from a file.
+/// Checks an imported history against `model`.
 fn check_imported(
     path: &Path,
     imported: &Imported,
@@ -214,6 +216,8 @@ fn check_imported(
         judge::judge(model, init, history, options)
             .is_ok_and(|judgement| matches!(judgement.verdict, Verdict::Valid { .. }))
     };
+    // In a history that is ordered by timestamps, clock skew can look like a violation. The verdict is inconclusive if
+    // adjusting the clocks makes the history valid.
     if let Some(reason) = Some(&imported.history)
         .filter(|_| imported.by_time && judgement.verdict.is_invalid())
         .and_then(|history| judge::clocks::explain_by_clock_skew(history, is_valid))
@@ -232,7 +236,9 @@ fn check_imported(
     Ok(judgement)
 }
 
-/// Reads and lints one file; one that can't be paired, or tells no times, is an error if the model needs that.
+/// Reads and lints a history file.
+///
+/// Fails if the model requires matched invocations and completions, or real-time order, and the history lacks them.
 pub(super) fn read_history(path: &Path, format: Option<Format>, model: Option<&str>) -> Result<Imported, CliError> {
     let file_error =
         |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", source::display_path(path)));
@@ -259,7 +265,7 @@ pub(super) fn read_history(path: &Path, format: Option<Format>, model: Option<&s
     Ok(imported)
 }
 
-/// Refuses a model that is about real time, of a format that tells none.
+/// Returns an error if the model depends on real time but the history's format has no timestamps.
 fn validate_format(path: &Path, imported: &Imported, model: &str) -> Result<(), CliError> {
     if imported.real_time || !judge::needs_real_time(model) {
         return Ok(());
@@ -272,7 +278,7 @@ fn validate_format(path: &Path, imported: &Imported, model: &str) -> Result<(), 
     )))
 }
 
-/// Wrong use, with the name that was perhaps meant.
+/// Converts an invalid model, level or initial value to a usage error. Suggests similar names where possible.
 pub(super) fn model_usage_error(error: &JudgeError) -> CliError {
     CliError::usage(match error {
         JudgeError::Model(UnknownModel::Name(name)) => {
@@ -290,7 +296,7 @@ pub(super) fn model_usage_error(error: &JudgeError) -> CliError {
     })
 }
 
-/// As many contradictions are printed unless all are asked for; a thousand broken objects are as bad as five.
+/// The maximum number of violations to print without `--verbose`.
 const MAX_PRINTED_VIOLATIONS: usize = 5;
 
 fn print_verdict(model: &str, judgement: &Judgement, size: &str) {
@@ -318,7 +324,7 @@ fn print_verdict(model: &str, judgement: &Judgement, size: &str) {
     }
 }
 
-/// How much there was to judge.
+/// Counts the operations, processes and keys in a history.
 pub(super) fn history_size(history: &History) -> HistorySize {
     let (mut operations, mut processes, mut keys) = (0_u64, BTreeSet::new(), BTreeSet::new());
     for event in &history.events {

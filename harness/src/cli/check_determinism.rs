@@ -1,5 +1,5 @@
-//! `netsplit check-determinism`: is a run really a function of its plan? Every plan is run in two processes, which must agree on
-//! everything that happened.
+//! `netsplit check-determinism`: runs each plan in two separate processes and verifies that both record the same
+//! events.
 
 use std::io::{Read, Write};
 use std::ops::Range;
@@ -23,13 +23,13 @@ use crate::registry::Registry;
 use netsplit_campaign::jobs::Jobs;
 use serde_json::json;
 
-/// The hidden command that one of the two processes is.
+/// The name of the hidden subcommand that each of the two child processes runs.
 pub(super) const RECORD_COMMAND: &str = "record";
 
-/// The largest plan that `record` reads, in bytes.
+/// The maximum size of the plan that `record` reads from standard input.
 const MAX_PLAN_BYTES: u64 = 64 << 20;
 
-/// Arguments of `meta`.
+/// Arguments of `check-determinism`.
 #[derive(clap::Args)]
 #[command(after_help = "Examples:
   netsplit check-determinism raft --seed 0..20
@@ -42,7 +42,8 @@ pub(super) struct Arguments {
     seed: Range<u64>,
 }
 
-/// Exit code 0 if all agree; a difference is a failure of the harness, or of a system that brings its own entropy.
+/// Returns exit code 0 if every seed is deterministic. A difference is an internal error, caused either by netsplit or
+/// by a system that has its own source of randomness.
 pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     interrupt::install_handlers("stopping after the current runs finish");
     let source = arguments.plan.source(registry)?;
@@ -97,8 +98,8 @@ pub(super) fn describe(difference: &Difference) -> String {
     format!("not deterministic: two runs first differ at line {}{lines}", difference.line)
 }
 
-/// The number of lines on which two processes agree, or their first difference. The second one has other
-/// [`PerturbedHost`].
+/// Runs the plan in two processes, and returns either the number of matching transcript lines or the first difference.
+/// The second process runs with different [`PerturbedHost`].
 #[expect(clippy::disallowed_methods, reason = "the second process must start at a different real time")]
 pub(super) fn run_twice(plan: &Plan) -> Result<Result<usize, Difference>, CliError> {
     let plan = serde_json::to_vec(plan).expect("plans serialize to JSON");
@@ -111,7 +112,7 @@ pub(super) fn run_twice(plan: &Plan) -> Result<Result<usize, Difference>, CliErr
         .map_or_else(|| Ok(first_transcript.lines().count()), Err))
 }
 
-/// Starts one of the two processes, which has its files in this folder if one is named.
+/// Spawns a child process that runs the plan. If `temp_dir` is set, it becomes the child's `TMPDIR`.
 fn spawn_recorder(plan: &[u8], temp_dir: Option<&Path>) -> Result<Child, CliError> {
     let spawn_error = |error| CliError::internal(format!("cannot start a netsplit subprocess: {error}"));
     let program = std::env::current_exe().map_err(spawn_error)?;
@@ -123,7 +124,8 @@ fn spawn_recorder(plan: &[u8], temp_dir: Option<&Path>) -> Result<Child, CliErro
         .stdout(Stdio::piped())
         .stderr(Stdio::piped());
     let mut child = command.spawn().map_err(spawn_error)?;
-    // The pipe closes here: the child has read all of the plan before it says anything.
+    // Dropping stdin closes the pipe. This write cannot deadlock, because the child reads the whole plan before it
+    // prints anything.
     child.stdin.take().expect("stdin is piped").write_all(plan).map_err(spawn_error)?;
     Ok(child)
 }
@@ -137,13 +139,13 @@ fn wait_for_transcript(child: Child) -> Result<String, CliError> {
     Err(CliError::internal(format!("a netsplit subprocess failed ({}): {}", output.status, stderr.trim())))
 }
 
-/// One of the two processes: runs the plan on standard input, and says everything that happened.
+/// The entry point of the child process. Runs the plan from standard input and prints the run's transcript.
 pub(super) fn record(registry: &Registry) -> Result<u8, CliError> {
     let mut bytes = Vec::new();
     std::io::stdin().take(MAX_PLAN_BYTES).read_to_end(&mut bytes).map_err(CliError::internal)?;
     let plan: Plan =
         serde_json::from_slice(&bytes).map_err(|error| CliError::usage(format!("invalid plan: {error}")))?;
-    // Whoever started this process has chosen the plan.
+    // The plan comes from the parent process, so its programs are trusted.
     plan.cluster.iter().for_each(ProgramCluster::allow);
     let case = Case::from_plan(plan, registry).map_err(CliError::usage)?;
     let trial = Trial::run(case).map_err(CliError::internal)?;

@@ -88,7 +88,8 @@ impl Arguments {
         Ok(Settings { nemeses, seeds: self.seeds, duration, nodes: self.nodes, latency: self.latency })
     }
 
-    /// Looks up the systems. A user's own binary has none of the default systems, so it compares all of its own.
+    /// Looks up the systems to compare. If none is specified and the default systems are not registered, as in a user's
+    /// own binary, returns all registered systems.
     fn subjects(&self, registry: &Registry) -> Result<Vec<ComparedSystem>, CliError> {
         let names: Vec<&str> = if !self.systems.is_empty() {
             self.systems
@@ -104,7 +105,7 @@ impl Arguments {
             return Err(CliError::usage(format!("`{name}` is listed twice")));
         }
         let mut subjects = names.iter().map(|name| resolve_subject(name, registry)).collect::<Result<Vec<_>, _>>()?;
-        // Two config files can describe systems with the same name. Their paths tell them apart.
+        // Two config files can describe systems with the same name, so label such systems by their paths.
         let system_names: Vec<&str> = subjects.iter().map(|subject| subject.system.name).collect();
         for (subject, name) in subjects.iter_mut().zip(names) {
             if system_names.iter().filter(|other| **other == subject.system.name).count() > 1 {
@@ -130,7 +131,7 @@ impl Arguments {
     }
 }
 
-/// System names contain neither dots nor path separators.
+/// Returns `true` if `name` is the path of a config file. System names contain neither dots nor path separators.
 fn is_config(name: &str) -> bool {
     name.contains(['.', '/', '\\'])
 }

@@ -1,4 +1,4 @@
-//! The flags that say which plans: shared by every command that draws some.
+//! The command-line flags that select plans, shared by every command that generates plans.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -19,10 +19,10 @@ use crate::report::count;
 use crate::simulate::timeouts;
 use crate::untrusted;
 
-/// The largest schedule that is read, in bytes.
+/// The maximum size of a fault schedule file.
 const MAX_SCHEDULE_BYTES: u64 = 4 << 20;
 
-/// Which plans.
+/// The flags that select the system, the workload and the faults.
 #[derive(clap::Args)]
 #[command(next_help_heading = "Test options")]
 pub(super) struct PlanArguments {
@@ -83,7 +83,7 @@ pub(super) struct PlanArguments {
     core: bool,
 }
 
-/// Draws plans.
+/// Generates a plan for each seed. Settings that are `None` depend on the seed.
 pub(super) struct PlanSource {
     config: Config,
     system: &'static System,
@@ -91,12 +91,13 @@ pub(super) struct PlanSource {
     nemesis: Option<String>,
     clients: Option<usize>,
     rate: Option<u32>,
+    /// The faults from `--schedule`, which replace the random faults.
     manual_schedule: Option<ScheduleFile>,
     registry: Registry,
 }
 
 impl PlanArguments {
-    /// Where the plans come from; an `Err` if a name is unknown or the schedule can't be read.
+    /// Builds the plan generator. Fails if a name is unknown or if the schedule file cannot be read.
     pub(super) fn source(&self, registry: &Registry) -> Result<PlanSource, CliError> {
         let mut registry = resolve_registry(self.config_file().as_deref(), self.system_name(), registry)?;
         if let Some(date) = &self.date {
@@ -159,7 +160,7 @@ impl PlanArguments {
         self.system.as_deref().or_else(|| self.target.as_deref().filter(|target| config_path(target).is_none()))
     }
 
-    /// The system that was named, else the first of all.
+    /// Returns the specified system, or the first registered system by default.
     fn system(&self, registry: &Registry) -> Result<&'static System, CliError> {
         match self.system_name() {
             Some(name) => registry.system(name).map_err(CliError::usage),
@@ -170,8 +171,8 @@ impl PlanArguments {
 
 /// Interprets a positional argument as the path of a config file, or returns `None` if it is a system name.
 ///
-/// Only the spelling decides, so a local file named `raft` cannot hide the system. A directory stands for the
-/// `netsplit.toml` inside it.
+/// The decision depends only on the argument's spelling, so a local file named `raft` cannot hide the system. A
+/// directory refers to the `netsplit.toml` inside it.
 pub(super) fn config_path(argument: &str) -> Option<PathBuf> {
     let path = Path::new(argument);
     let is_toml = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("toml"));
@@ -179,8 +180,10 @@ pub(super) fn config_path(argument: &str) -> Option<PathBuf> {
     is_path.then(|| if path.is_dir() { path.join("netsplit.toml") } else { path.to_owned() })
 }
 
-/// What there is to run: the cluster of a file, whose programs are chosen with that, one of well-known programs if that is the
-/// system, or all that `registry` has.
+/// Returns the registry to use for a command.
+///
+/// If a config file is given, its cluster is registered and its programs are allowed to run. If `system` names a
+/// built-in server, that server's cluster is registered. Otherwise, `registry` is returned unchanged.
 pub(super) fn resolve_registry(
     cluster: Option<&Path>,
     system: Option<&str>,
@@ -198,7 +201,8 @@ pub(super) fn resolve_registry(
     Ok(registry.with_cluster(&cluster.with_default_date(&date::today())))
 }
 
-/// With the timeouts that a run without faults shows, if it has programs whose file names none.
+/// Fills in the cluster's timeouts by observing a run without faults. Does nothing if there is no cluster, if the
+/// config file lists timeouts, or in real-time mode.
 pub(super) fn with_observed_timeouts(registry: Registry) -> Registry {
     let cluster_without_timeouts =
         registry.cluster().filter(|cluster| cluster.timeouts.is_none() && !cluster.real_time);
@@ -207,12 +211,12 @@ pub(super) fn with_observed_timeouts(registry: Registry) -> Registry {
     registry.with_cluster(&ProgramCluster { timeouts, ..cluster })
 }
 
-/// A day that somebody types.
+/// Validates the value of `--date`.
 fn parse_date(text: &str) -> Result<String, String> {
     date::parse_date(text).map(|_| text.to_owned())
 }
 
-/// The schedule in the file at `path`, for the hosts and the length of `case`.
+/// Reads a schedule file and validates it against the hosts and the duration of `case`.
 fn read_schedule(path: &Path, case: &Case) -> Result<ScheduleFile, CliError> {
     let file_error = |reason: &dyn std::fmt::Display| CliError::usage(format!("{}: {reason}", path.display()));
     let text = untrusted::read_text(path, MAX_SCHEDULE_BYTES).map_err(|error| file_error(&error))?;
@@ -220,7 +224,7 @@ fn read_schedule(path: &Path, case: &Case) -> Result<ScheduleFile, CliError> {
 }
 
 impl PlanSource {
-    /// Plans of this configuration alone, whose names are those of `registry`.
+    /// Creates a source that uses `config` for every seed. Names in `config` are looked up in `registry`.
     pub(super) fn from_config(config: Config, registry: &Registry) -> Result<PlanSource, CliError> {
         let system = registry.system(&config.system).map_err(CliError::usage)?;
         let (workload, nemesis) = (Some(config.workload.clone()), Some(config.nemesis.clone()));
@@ -237,7 +241,7 @@ impl PlanSource {
         })
     }
 
-    /// With the faults of a file in the place of drawn ones, if one is named.
+    /// Replaces the random faults with the schedule in the file at `path`, if a path is given.
     pub(super) fn with_schedule(self, path: Option<&Path>) -> Result<PlanSource, CliError> {
         let Some(path) = path else { return Ok(self) };
         let source = PlanSource { nemesis: Some(NONE.name.into()), ..self };
@@ -248,7 +252,7 @@ impl PlanSource {
         Ok(source)
     }
 
-    /// Whether seeds have other workloads or other nemeses than each other.
+    /// Returns `true` if the workload or the nemesis depends on the seed.
     pub(super) fn varies_by_seed(&self) -> bool {
         let workloads = default_mix::workloads(&self.registry, self.system).len();
         self.nemesis.is_none() || (self.workload.is_none() && workloads > 1)
@@ -263,7 +267,8 @@ impl PlanSource {
         }
     }
 
-    /// The load of a case that it drew, in lines; none where all seeds have the same.
+    /// Describes the client load of `case`, with one string per line. Omits the number of clients and the rate if they
+    /// are the same for every seed.
     pub(super) fn describe_load(&self, case: &Case) -> Vec<String> {
         let deployment = case.deployment();
         let Some(server) = deployment.server() else { return Vec::new() };
@@ -273,7 +278,7 @@ impl PlanSource {
         std::iter::once(load_summary).chain(keys).collect()
     }
 
-    /// The case of `seed`.
+    /// Generates the test case for `seed`.
     pub(super) fn case(&self, seed: u64) -> Result<Case, BadConfig> {
         let explicit_names = (self.workload.as_deref(), self.nemesis.as_deref());
         let (workload, nemesis) = choose(&self.registry, self.system, seed, explicit_names);
@@ -282,9 +287,9 @@ impl PlanSource {
         case.with_plan(Plan { schedule, syncs_ms, nemesis: MANUAL_NEMESIS.into(), ..case.plan.clone() })
     }
 
-    /// The command that runs `case`, its faults from a file.
+    /// Returns the command that runs `case` with faults from a schedule file.
     pub(super) fn schedule_command(&self, case: &Case) -> String {
-        // Only a swarm is drawn from beyond what a system tolerates.
+        // Omit `--unclaimed-faults`, which applies only to the swarm nemesis.
         let flags = Config { beyond: false, ..self.config(case.seed) }.flags(&self.registry);
         let (system, workload) = (case.system_flags(case.system.name), case.workload.name);
         format!("netsplit run {system} --schedule FILE --workload {workload}{flags} --seed {}", case.seed)

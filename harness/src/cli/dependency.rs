@@ -1,28 +1,28 @@
-//! Where a new crate can take netsplit from, on the machine on which it is written: the checkout around the present folder, what this
-//! program was installed from, or the address at which the project is published.
+//! Determines where a generated crate gets its `netsplit` dependency. The candidates, in order, are a checkout that
+//! contains the current directory, the source that this binary was installed from, and the project's public repository.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-/// The flag that names it.
+/// The name of the command-line flag that specifies the dependency's source.
 pub(super) const FLAG: &str = "netsplit";
 
-/// The project's public address, `repository` in the workspace's manifest; empty until the project is published.
+/// The project's public URL (`repository` in the workspace manifest). It is empty until the project is published.
 const REPOSITORY_URL: &str = env!("CARGO_PKG_REPOSITORY");
 
-/// Where Cargo takes the crate `netsplit` from.
+/// The source from which Cargo gets the `netsplit` crate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Dependency {
-    /// The folder of the crate.
+    /// A local directory that contains the crate.
     Path(PathBuf),
-    /// A git repository, and the name of what is taken of it: a `rev`, `tag` or `branch`.
+    /// A git repository. `git_ref` optionally pins it with a key (`rev`, `tag` or `branch`) and a value.
     Git { url: String, git_ref: Option<(String, String)> },
-    /// The registry, which has this version.
+    /// The given version from the crate registry.
     Registry(String),
 }
 
 impl Dependency {
-    /// A folder, or the address of a git repository, as somebody types it.
+    /// Parses a command-line value, which is either a directory or the URL of a git repository.
     pub(super) fn parse(named: &str) -> Result<Dependency, String> {
         if named.contains("://") || named.starts_with("git@") {
             return Ok(Dependency::Git { url: named.to_owned(), git_ref: None });
@@ -33,7 +33,7 @@ impl Dependency {
         })
     }
 
-    /// The first place that is there.
+    /// Detects the source automatically, using the first candidate that exists.
     pub(super) fn detect() -> Result<Dependency, String> {
         let current_dir = std::env::current_dir().unwrap_or_default();
         let enclosing_checkout = current_dir.ancestors().find_map(|dir| from_checkout(&dir.join("harness")));
@@ -81,20 +81,20 @@ impl fmt::Display for Dependency {
     }
 }
 
-/// `dir`, if it has the manifest of the crate `netsplit`.
+/// Returns a path dependency on `dir` if it contains the manifest of the `netsplit` crate.
 fn from_checkout(dir: &Path) -> Option<Dependency> {
     let manifest = std::fs::read_to_string(dir.join("Cargo.toml")).ok()?;
     let name = manifest.parse::<toml::Table>().ok()?.get("package")?.get("name")?.as_str()?.to_owned();
     (name == "netsplit").then(|| dir.canonicalize().ok().map(Dependency::Path)).flatten()
 }
 
-/// What `cargo install` noted below `root` of the program in its `bin`.
+/// Returns the source that `cargo install` recorded for netsplit in `.crates.toml` under the install `root`.
 fn from_install_root(root: &Path) -> Option<Dependency> {
     let install_records = std::fs::read_to_string(root.join(".crates.toml")).ok()?.parse::<toml::Table>().ok()?;
     install_records.get("v1")?.as_table()?.keys().find_map(|package| source(package))
 }
 
-/// Where a package was taken from, by its name in Cargo's notes: `netsplit 0.2.0 (git+https://host/path?branch=main#1a2b3c)`.
+/// Parses the source from a Cargo package ID, such as `netsplit 0.2.0 (git+https://host/path?branch=main#1a2b3c)`.
 fn source(package: &str) -> Option<Dependency> {
     let (version, source) = package.strip_prefix("netsplit ")?.split_once(" (")?;
     let (kind, address) = source.strip_suffix(')')?.split_once('+')?;

@@ -1,4 +1,4 @@
-//! `netsplit doctor`: is everything here that netsplit can use, and is a run on this machine what it must be?
+//! `netsplit doctor`: checks which optional features work on this machine, and verifies that runs are deterministic.
 
 use std::process::{Command, Stdio};
 
@@ -13,10 +13,11 @@ use crate::registry::Registry;
 use crate::simulate::{probe_engine, redis_server};
 use serde_json::json;
 
-/// The browsers that the tests of the reports look for.
+/// The browser executables that the report tests search for.
 const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 
-/// Exit code 0 if netsplit works here, whatever optional thing is missing; 70 if two processes disagree on a run.
+/// Returns exit code 0 if netsplit works, even if optional features are missing. Returns 70 if the determinism check
+/// fails.
 pub(super) fn doctor(registry: &Registry) -> Result<u8, CliError> {
     print_check(
         "platform",
@@ -37,7 +38,7 @@ pub(super) fn doctor(registry: &Registry) -> Result<u8, CliError> {
             print_check("redis-server", &format!("not found; needed only to test with a real Redis ({error})"))
         }
     }
-    // The variants of a server have the same hint, and they are adjacent.
+    // The variants of a server are adjacent and share an install hint, so `dedup` removes the duplicates.
     let mut hints: Vec<String> = registry.builtin_servers().iter().filter_map(BuiltInServer::install_hint).collect();
     hints.dedup();
     for hint in hints {
@@ -71,7 +72,7 @@ fn print_check(check_name: &str, status: &str) {
     print_info(&format!("{check_name:<14}{status}"));
 }
 
-/// What a program says that it is, if it is there.
+/// Returns the output of `program --version`, or `None` if the program is missing or fails.
 fn version_of(program: &str) -> Option<String> {
     let output = Command::new(program).arg("--version").stdin(Stdio::null()).stderr(Stdio::null()).output().ok()?;
     let description = String::from_utf8_lossy(&output.stdout).trim().to_owned();

@@ -1,4 +1,4 @@
-//! `netsplit explain`: tells the story of a run in the terminal.
+//! `netsplit explain`: prints a run's report in the terminal.
 
 use std::io::BufReader;
 use std::path::{Path, PathBuf};
@@ -36,7 +36,7 @@ pub(super) struct Arguments {
     consent: ProgramConsent,
 }
 
-/// The exit code is that of the run's verdict.
+/// Prints the report and returns the exit code of the run's verdict.
 pub(super) fn explain(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let path = &run_path::resolve_preferring_shrunk(arguments.run.as_deref())?;
     let capsule_path = capsule_path(path);
@@ -47,16 +47,18 @@ pub(super) fn explain(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     let report = Report { case: &case, recording: &recording, results: &results, replay: &replay, frequency: None };
     output::emit_json("explain", &json!({ "folder": path, "markdown": report.markdown(), "results": results }));
     if !is_json() {
-        // It has colours, and what it quotes has none.
+        // Print the report without sanitizing it, because it contains color codes. The text that it quotes contains
+        // none.
         print(report.terminal(terminal_settings(arguments.width)).trim_end());
     }
     Ok(results.overall.exit_code())
 }
 
-/// Later than the end of the longest run that a plan can ask for: what files say that is later than this, no run left behind.
+/// An upper bound on the duration of any valid plan. A file with a later timestamp cannot come from a real run.
 const MAX_RUN_DURATION: Duration = Duration::from_secs(1 << 32);
 
-/// The run of a folder. Its files have no messages, so it is done again, unless another version did it and it comes out otherwise.
+/// Loads the run in `dir`. The saved files do not include network messages, so the run is replayed. If the replay fails
+/// or differs, for example because another version recorded the run, the saved files are used instead.
 fn read_or_run(dir: &Path, case: &Case) -> Result<(Recording, Results), CliError> {
     let (recording, results) = read_saved_run(dir)?;
     let replay_result = simulate::run(case).ok().map(|recording| (check_run(case, &recording), recording));
@@ -68,7 +70,7 @@ fn read_or_run(dir: &Path, case: &Case) -> Result<(Recording, Results), CliError
     })
 }
 
-/// What the files of a run hold: all but its messages and what its nodes logged.
+/// Reads a run from its saved files, which contain everything except network messages and node logs.
 fn read_saved_run(dir: &Path) -> Result<(Recording, Results), CliError> {
     let file_error = |name: &str| {
         let path = dir.join(name);
@@ -95,7 +97,8 @@ fn run_again(capsule: &Capsule, case: &Case) -> Result<(Recording, Results), Cli
     Ok((recording, results))
 }
 
-/// Colours only for a person at a terminal who does not mind them (<https://no-color.org>).
+/// Returns the report's width and color settings. Color is used only on a terminal, and respects
+/// <https://no-color.org>.
 fn terminal_settings(width: Option<u16>) -> TerminalOptions {
     let width = width.map(usize::from).or_else(output::terminal_width).unwrap_or(100);
     TerminalOptions { width, is_coloured: Term::stdout().is_term() && console::colors_enabled() }

@@ -1,4 +1,5 @@
-//! The short way of large histories that are plain: most of the time and the memory of a check is the history as such.
+//! A fast path for checking large histories that have a simple structure. It avoids building a full history in memory,
+//! which accounts for most of the time and memory of a check.
 
 use std::fs::File;
 use std::io::{BufReader, Read};
@@ -16,8 +17,10 @@ use netsplit_checker::txn::Model;
 use super::check::print_warnings;
 use super::limits;
 
-/// The verdict on a file, and how much there was to judge; `None` where [`read`](super::check::read) has to look at it, which
-/// then begins anew.
+/// Checks a history file, and returns the verdict and the history's size.
+///
+/// Returns `None` if the fast path does not apply. The caller must then read the file again with
+/// [`read`](super::check::read).
 pub(super) fn try_check(
     path: &Path,
     model: &str,
@@ -36,7 +39,7 @@ pub(super) fn try_check(
     }
     let compact = limits::read_plain(BufReader::new(File::open(path).ok()?), format)?;
     let judgement = compact::judge(model, init, &compact, options)?;
-    // what contradicts a table may be its clocks, which the long way looks at
+    // A violation in a CSV history may be caused by clock skew, which only the slow path checks for.
     let is_reliable = !judgement.verdict.is_invalid() || !is_csv(path, format) || !compact.has_read_before_write();
     let is_final = is_reliable && !is_disagreement(&judgement.verdict);
     is_final.then(|| {
@@ -45,7 +48,8 @@ pub(super) fn try_check(
     })
 }
 
-/// The same of transactions on lists. Where some contradict each other, only what touches their lists is read again and judged.
+/// The fast path for list-append transactions. If some transactions conflict, only the operations on the affected lists
+/// are read again and checked in full.
 fn try_check_appends(
     path: &Path,
     model: &str,
@@ -73,7 +77,7 @@ fn try_check_appends(
     judge::judge(model, None, &history, options).ok().map(|judgement| (judgement, size))
 }
 
-/// The same of sessions of reads and writes.
+/// The fast path for sessions of reads and writes.
 fn try_check_sessions(
     path: &Path,
     model: &str,

@@ -1,5 +1,7 @@
-//! Ctrl-C: the first asks the command to stop where nothing is half done, the second ends it at once. A CI cancels a job with
-//! SIGTERM, sometimes after an interrupt, and with SIGKILL some seconds later: it asks as well, and never ends at once.
+//! Handles Ctrl-C and SIGTERM.
+//!
+//! The first Ctrl-C requests a graceful stop, and the second exits immediately. SIGTERM only ever requests a graceful
+//! stop, because a CI system may send it after an interrupt, and follows it with SIGKILL a few seconds later.
 
 use std::io;
 use std::ops::Range;
@@ -10,12 +12,12 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use super::{CliError, warn};
 
-/// The exit code of a batch that was interrupted, as shells have it: 128 and the number of the signal.
+/// The exit code after an interrupt. By shell convention, it is 128 plus the signal number.
 pub(super) const INTERRUPTED: u8 = 130;
 
 static STOP_REQUESTED: AtomicBool = AtomicBool::new(false);
 
-/// From now on an interrupt is noted, and `message` is printed to the person who sent it.
+/// Installs the signal handlers. When a signal arrives, they set the stop flag and print `message`.
 pub(super) fn install_handlers(message: &'static str) {
     let install_result = ctrlc::set_handler(move || {
         if STOP_REQUESTED.swap(true, Ordering::SeqCst) {
@@ -23,7 +25,7 @@ pub(super) fn install_handlers(message: &'static str) {
         }
         warn(&format!("{message}; press Ctrl-C again to exit immediately"));
     });
-    // Without a handler an interrupt ends the process at once: no run's folder is half written even then.
+    // Without a handler, an interrupt exits immediately. That is safe, because run directories are written atomically.
     if let Err(error) = install_result {
         warn(&format!("cannot install a signal handler, so Ctrl-C will exit immediately: {error}"));
     }
@@ -36,7 +38,7 @@ pub(super) fn install_handlers(message: &'static str) {
     }
 }
 
-/// Calls `handler` at each SIGTERM from now on.
+/// Installs a handler that calls `handler` on each SIGTERM.
 #[cfg(unix)]
 fn on_sigterm(handler: impl Fn() + Send + 'static) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
@@ -59,19 +61,19 @@ fn on_sigterm(_act: impl Fn() + Send + 'static) -> io::Result<()> {
     Ok(())
 }
 
-/// Whether an interrupt came.
+/// Returns `true` if Ctrl-C or SIGTERM has been received.
 pub(super) fn stop_requested() -> bool {
     STOP_REQUESTED.load(Ordering::SeqCst)
 }
 
-/// What a batch ends with when an interrupt left some of its seeds undone.
+/// Returns the error for an interrupted batch that skipped the seeds in `skipped_seeds`.
 pub(super) fn skipped_seeds_error(skipped_seeds: &Range<u64>) -> CliError {
     let Range { start, end } = skipped_seeds;
     let message = format!("interrupted: seeds {start}..{end} were skipped; use --seed {start}..{end} to run them");
     CliError { exit_code: INTERRUPTED, message }
 }
 
-/// What a command ends with that writes nothing before all is done.
+/// Returns the error for an interrupted command that writes its output only after all runs finish.
 pub(super) fn nothing_written_error(done: u64, total: u64) -> CliError {
     let message = format!("interrupted after {done} of {total} runs; nothing was written");
     CliError { exit_code: INTERRUPTED, message }

@@ -1,4 +1,5 @@
-//! `netsplit check --ladder`: the strongest model that a history of registers satisfies, as a table.
+//! `netsplit check --ladder`: prints a table of the consistency models that a register history satisfies, and names the
+//! strongest.
 
 use std::path::Path;
 
@@ -13,10 +14,13 @@ use super::output::{self, print_info};
 use crate::judge::overall_verdict;
 use serde_json::json;
 
-/// Every rung is one of registers.
+/// The data model that every consistency level in the ladder applies to.
 const MODEL: &str = "register";
 
-/// Judges one file by every rung: 0, 1 if every rung is broken, or 2 if one above the strongest proven was not decided.
+/// Checks a history file against every consistency model in the ladder.
+///
+/// Returns exit code 2 if a model above the strongest proven model is undecided, 1 if every model is violated, and 0
+/// otherwise.
 pub(super) fn check(path: &Path, init: Option<&str>, format: Option<Format>, limits: Limits) -> Result<u8, CliError> {
     let initial = judge::initial(init).map_err(|error| super::check::model_usage_error(&error))?;
     let history = super::check::read_history(path, format, Some(MODEL))?.history;
@@ -43,7 +47,7 @@ pub(super) fn check(path: &Path, init: Option<&str>, format: Option<Format>, lim
     })
 }
 
-/// Returns the value of `verdict` in JSON output.
+/// Returns the name of `verdict` in JSON output.
 fn verdict_json_name(verdict: &Verdict) -> &'static str {
     match verdict {
         Verdict::Valid { vacuous: None } => "holds",
@@ -53,7 +57,7 @@ fn verdict_json_name(verdict: &Verdict) -> &'static str {
     }
 }
 
-/// Why, in one line.
+/// Returns a one-line explanation of the verdict for one model.
 fn explain_verdict(rung: &Rung) -> String {
     let reason = match &rung.verdict {
         Verdict::Valid { vacuous: None } => String::new(),

@@ -1,4 +1,4 @@
-//! How much `netsplit check` may spend: what its arguments say, and of memory by default what this machine has.
+//! Resource limits for `netsplit check`. The default memory limit depends on the memory available on this machine.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -12,7 +12,7 @@ use netsplit_checker::txn::appends::Appends;
 use netsplit_checker::txn::plain_sessions::PlainSessions;
 use netsplit_checker::{CompactHistory, History, linearizable};
 
-/// Bounds of reading and judging. Whoever reaches one learns which, and nothing is taken for valid.
+/// Limits on reading and checking a history. Exceeding a limit is reported by name, and never produces a valid verdict.
 #[derive(clap::Args, Clone, Copy, Debug)]
 #[group(skip)]
 #[command(next_help_heading = "Limits")]
@@ -40,11 +40,11 @@ const MAX_DEPTH: u64 = 1000;
 
 static CONFIGURED_LIMITS: OnceLock<Arguments> = OnceLock::new();
 
-/// Memory where this machine does not tell what it has.
+/// The memory limit to use if the available memory cannot be determined.
 const DEFAULT_MEMORY_BYTES: u64 = 8 << 30;
 
 impl Arguments {
-    /// Makes these the bounds of all that is read from now on, and gives those of searches.
+    /// Applies these limits to all later reads in this process, and returns the limits for the linearizability search.
     pub(super) fn install(self) -> linearizable::Limits {
         let _ = CONFIGURED_LIMITS.set(self);
         let defaults = linearizable::Limits::default();
@@ -66,25 +66,25 @@ fn configured_read_limits() -> (formats::Limits, DecompressionLimits) {
     CONFIGURED_LIMITS.get().map_or_else(Default::default, |arguments| arguments.read_limits())
 }
 
-/// [`formats::read`] within the bounds that were given.
+/// Calls [`formats::read`] with the configured limits.
 pub(super) fn read(bytes: impl BufRead, format: Option<Format>) -> Result<Imported, FormatError> {
     let (limits, unpacking) = configured_read_limits();
     formats::read_with_decompression_limits(bytes, format, limits, unpacking)
 }
 
-/// [`formats::read_plain`] within the bounds that were given.
+/// Calls [`formats::read_plain`] with the configured limits.
 pub(super) fn read_plain(bytes: impl BufRead, format: Option<Format>) -> Option<CompactHistory> {
     let (limits, unpacking) = configured_read_limits();
     formats::read_plain(bytes, format, limits, unpacking)
 }
 
-/// [`formats::read_plain_appends`] within the bounds that were given.
+/// Calls [`formats::read_plain_appends`] with the configured limits.
 pub(super) fn read_plain_appends(bytes: impl BufRead, format: Option<Format>) -> Option<Appends> {
     let (limits, unpacking) = configured_read_limits();
     formats::read_plain_appends(bytes, format, limits, unpacking)
 }
 
-/// [`formats::read_plain_sessions`] within the bounds that were given.
+/// Calls [`formats::read_plain_sessions`] with the configured limits.
 pub(super) fn read_plain_sessions(
     bytes: impl BufRead,
     format: Option<Format>,
@@ -93,7 +93,7 @@ pub(super) fn read_plain_sessions(
     formats::read_plain_sessions(bytes, format, limits, unpacking)
 }
 
-/// [`formats::read_plain_appends_to`] within the bounds that were given.
+/// Calls [`formats::read_plain_appends_to`] with the configured limits.
 pub(super) fn read_plain_appends_to(
     lists: &BTreeSet<i64>,
     bytes: impl BufRead,
@@ -103,7 +103,8 @@ pub(super) fn read_plain_appends_to(
     formats::read_plain_appends_to(lists, bytes, format, limits, unpacking)
 }
 
-/// What a history may take where nobody says it: the rest is for those who judge it.
+/// Returns the default memory limit for a parsed history, in bytes. The rest of the available memory is left for the
+/// checkers.
 fn default_memory_limit() -> u64 {
     let available_bytes =
         fs::read_to_string("/proc/meminfo").ok().and_then(|text| parse_proc_bytes(&text, "MemAvailable:"));
@@ -114,7 +115,7 @@ fn default_memory_limit() -> u64 {
     bounds.into_iter().flatten().min().unwrap_or(DEFAULT_MEMORY_BYTES)
 }
 
-/// What is left of the addresses that `ulimit -v` allows, if it does not allow all.
+/// Returns the remaining address space under `ulimit -v` in bytes, or `None` if it is unlimited or unknown.
 fn remaining_address_space() -> Option<u64> {
     let limits = fs::read_to_string("/proc/self/limits").ok()?;
     let limit = limits.lines().find_map(|line| line.strip_prefix("Max address space"))?;
@@ -123,13 +124,13 @@ fn remaining_address_space() -> Option<u64> {
     Some(max_bytes.saturating_sub(used_bytes))
 }
 
-/// The bytes that a line `name: 12 kB` tells.
+/// Finds a `/proc` line such as `name: 12 kB` and returns its value in bytes.
 fn parse_proc_bytes(text: &str, name: &str) -> Option<u64> {
     let line = text.lines().find_map(|line| line.strip_prefix(name))?;
     line.trim().trim_end_matches(" kB").parse::<u64>().ok().map(|kibibytes| kibibytes << 10)
 }
 
-/// A number of bytes, perhaps with K, M, G or T behind it.
+/// Parses a size in bytes with an optional K, M, G or T suffix.
 fn parse_bytes(text: &str) -> Result<u64, String> {
     let number = text.trim_end_matches(|unit: char| unit.is_ascii_alphabetic());
     let shift = match text[number.len()..].to_ascii_uppercase().trim_end_matches('B').trim_end_matches('I') {

@@ -1,4 +1,4 @@
-//! `netsplit list`: what there is to run.
+//! `netsplit list`: lists the available systems, workloads, nemeses and models.
 
 use std::iter;
 
@@ -100,7 +100,7 @@ pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, Cli
     Ok(0)
 }
 
-/// All that is known of the systems that are named.
+/// Prints the details of each system named on the command line.
 fn print_system_details(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     if arguments.what != Some(Category::Systems) {
         return Err(CliError::usage("details are available only for systems; use `netsplit list systems NAME`"));
@@ -121,7 +121,7 @@ fn print_system_details(arguments: &Arguments, registry: &Registry) -> Result<u8
     Ok(0)
 }
 
-/// Everything, whatever was asked for: a program picks.
+/// Builds the JSON output. It always includes every category, regardless of the arguments.
 fn to_json(registry: &Registry) -> serde_json::Value {
     let claim =
         |claim: &Claim| json!({ "level": claim.level.description(), "under": claim.under, "weakened": claim.weakened });
@@ -172,7 +172,7 @@ fn print_system(system: &System) {
     print_info("");
 }
 
-/// The fault families of a claim: the usual ones in three words.
+/// Formats the fault families that a claim covers, abbreviating the standard set as "the standard faults".
 fn format_families(claim: &Claim) -> String {
     let join_names =
         |families: &mut dyn Iterator<Item = &&'static str>| families.copied().collect::<Vec<_>>().join(", ");
@@ -191,7 +191,7 @@ fn format_families(claim: &Claim) -> String {
     }
 }
 
-/// What a system is known to be caught by.
+/// Returns the system's known anomalies as a comma-separated list without duplicates.
 fn format_anomalies(system: &System) -> String {
     let mut names: Vec<&str> = Vec::new();
     for anomaly in system.story.failures.iter().flat_map(|failure| failure.anomalies) {
@@ -202,15 +202,15 @@ fn format_anomalies(system: &System) -> String {
     names.join(", ")
 }
 
-/// One thing about a system, with a word for it.
+/// Prints a labeled property of a system.
 fn print_property(label: &str, text: &str) {
     print_wrapped(&format!("      {label:<13}"), text);
 }
 
-/// The longest name that has what it is beside it.
+/// The width of the name column. A longer name is printed on its own line.
 const NAME_WIDTH: usize = 24;
 
-/// A name and what it is, in two columns.
+/// Prints a name and its description in two columns.
 fn print_row(name: &str, description: &str) {
     if name.len() > NAME_WIDTH {
         print_info(&format!("  {name}"));
@@ -219,7 +219,7 @@ fn print_row(name: &str, description: &str) {
     print_wrapped(&format!("  {name:<NAME_WIDTH$} "), description);
 }
 
-/// Text behind what stands before its first line.
+/// Prints `prefix` followed by `text`, wrapped with a hanging indent.
 fn print_wrapped(prefix: &str, text: &str) {
     let indent = " ".repeat(prefix.len());
     let width = output::terminal_width().unwrap_or(110).clamp(60, 110);

@@ -1,4 +1,4 @@
-//! `netsplit maelstrom test`: what Maelstrom's users type, with the names and the defaults that they know.
+//! `netsplit maelstrom test`: a command line that is compatible with Maelstrom's flag names and defaults.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -123,7 +123,7 @@ struct Test {
     args: Vec<String>,
 }
 
-/// How many clients.
+/// The number of clients, either in total or per node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Concurrency {
     Total(usize),
@@ -146,7 +146,7 @@ impl std::str::FromStr for Concurrency {
     }
 }
 
-/// Seconds, or a duration as other commands take it.
+/// Parses a positive number of seconds, or a duration with a unit, such as `2m`.
 fn parse_seconds(text: &str) -> Result<Duration, String> {
     let seconds = text.parse::<f64>().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
     let parsed = seconds.or_else(|| humantime::parse_duration(text).ok());
@@ -168,7 +168,7 @@ fn parse_positive(text: &str) -> Result<usize, String> {
         .ok_or_else(|| "expected an integer from 1 to 10000".to_owned())
 }
 
-/// In millionths.
+/// Parses `total` or a fraction from 0 to 1, and returns it in parts per million.
 fn parse_availability(text: &str) -> Result<u32, String> {
     let fraction = if text == "total" { Some(1.0) } else { text.parse::<f64>().ok() };
     let fraction = fraction.filter(|fraction| (0.0..=1.0).contains(fraction));

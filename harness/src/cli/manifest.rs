@@ -1,8 +1,8 @@
-//! `netsplit check --manifest`: a whole table of histories with the verdicts that are expected of them.
+//! `netsplit check --manifest`: checks a table of histories against their expected verdicts.
 //!
-//! A row whose `expected` is `unknown` is contested, and so are its levels: two of them show the same history (write 1,
-//! read 2, read 1) with opposite levels, because their publisher asked one question with an option that the table does
-//! not hold. Such rows are judged and printed, and not scored.
+//! A row whose `expected` value is `unknown` is disputed, and so are its levels. Such rows are checked and printed, but
+//! not scored. For example, two rows have the same history (write 1, read 2, read 1) with opposite results, because
+//! their publisher checked one of them with an option that the table does not record.
 
 use std::collections::BTreeMap;
 use std::path::{Component, Path};
@@ -20,7 +20,7 @@ use super::output::{self, print_info};
 use crate::untrusted;
 use serde_json::json;
 
-/// A row; other columns are not looked at.
+/// A row of the manifest. Other columns are ignored.
 #[derive(Deserialize)]
 struct Row {
     file: String,
@@ -34,7 +34,7 @@ struct Row {
     levels: String,
 }
 
-/// How a row ended.
+/// The result of comparing a row's verdict with its expected verdict.
 enum RowOutcome {
     Agrees,
     Disagrees,
@@ -42,16 +42,17 @@ enum RowOutcome {
     NotSupported,
 }
 
-/// What a row can expect, in the words of [`verdict_name`].
+/// The allowed values of the `expected` column, as returned by [`verdict_name`].
 const VERDICTS: [&str; 3] = ["ok", "invalid", "unknown"];
 
-/// The largest table that is read, in bytes.
+/// The maximum size of a manifest file.
 const MAX_MANIFEST_BYTES: u64 = 64 << 20;
 
-/// No row was scored.
+/// The exit code when no row was scored.
 const EXIT_VACUOUS: u8 = 2;
 
-/// Judges every row; 0 only if some row was scored and every one of these agrees.
+/// Checks every row. Returns exit code 0 only if at least one row was scored and every scored row has the expected
+/// verdict.
 pub(super) fn check(manifest: &Path, options: Options) -> Result<u8, CliError> {
     let manifest_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", manifest.display()));
     if manifest.is_dir() {
@@ -108,8 +109,10 @@ pub(super) fn check(manifest: &Path, options: Options) -> Result<u8, CliError> {
     }
 }
 
-/// The names of the columns in lower case, and the rows in which anything is written, as whatever spreadsheet saved them:
-/// with a title or `sep=;` above the header, and any separator.
+/// Parses the CSV text into lowercase column names and non-empty rows.
+///
+/// To accept spreadsheet exports, this skips a title or `sep=;` line above the header, and detects whether the
+/// separator is a tab, a semicolon or a comma.
 fn parse_table(text: &str) -> csv::Result<(StringRecord, Vec<StringRecord>)> {
     let is_header = |line: &&str| ["file", "model"].iter().all(|name| line.to_ascii_lowercase().contains(name));
     let header = text.lines().find(is_header).or(text.lines().next()).unwrap_or_default();
@@ -124,7 +127,7 @@ fn parse_table(text: &str) -> csv::Result<(StringRecord, Vec<StringRecord>)> {
     Ok((columns, rows))
 }
 
-/// How one row ended, and what was found against what was expected.
+/// Checks one row. Returns the outcome and a description of the actual and expected verdicts.
 fn check_row(dir: &Path, row: &Row, options: Options) -> Result<(RowOutcome, String), CliError> {
     if matches!(judge::validate_model(&row.model, None), Err(JudgeError::Model(UnknownModel::Name(_)))) {
         return Ok((RowOutcome::NotSupported, format!("expected {}", row.expected)));
@@ -140,14 +143,14 @@ fn check_row(dir: &Path, row: &Row, options: Options) -> Result<(RowOutcome, Str
     let (init, file) = (non_empty(&row.init), dir.join(&row.file));
     judge::validate_model(&row.model, init.as_deref()).map_err(|error| model_usage_error(&error))?;
     let format = non_empty(&row.format).map(|format| format.parse()).transpose().map_err(CliError::usage)?;
-    // A pipe would be waited for.
+    // Reading a named pipe could block forever.
     if file.exists() && !file.is_file() {
         return Err(CliError::usage(format!("{}: not a regular file", file.display())));
     }
     let check_model = |model: &str| check_file(&file, model, init.as_deref(), format, options);
     let judgement = match check_model(&row.model) {
         Ok(judgement) => with_levels(judgement, row, check_model)?,
-        // A history that can't be judged is one that disagrees; one that is not there is a mistake in the table.
+        // A malformed history counts as a disagreement. A missing file is an error in the manifest.
         Err(failure) if failure.exit_code == super::EXIT_USAGE && file.is_file() => {
             let outcome = if row.expected == "unknown" { RowOutcome::NotScored } else { RowOutcome::Disagrees };
             return Ok((outcome, failure.message));
@@ -168,13 +171,15 @@ fn check_row(dir: &Path, row: &Row, options: Options) -> Result<(RowOutcome, Str
     Ok((outcome, description))
 }
 
-/// Adds the levels above the one that is claimed, as far as any is stated.
+/// Checks the additional isolation levels that the row lists, beyond those covered by its model, and adds their
+/// results.
 fn with_levels(
     mut judgement: Judgement,
     row: &Row,
     check_model: impl Fn(&str) -> Result<Judgement, CliError>,
 ) -> Result<Judgement, CliError> {
     let (kind, _) = row.model.split_once('/').unwrap_or((&row.model, ""));
+    // Levels that depend on real time are skipped.
     let is_missing = |level: &&str| {
         let needs_real_time = Model::from_name(level).is_some_and(Model::respects_real_time);
         !needs_real_time && !judgement.levels.contains_key(*level) && row.levels.contains(&format!("\"{level}\""))
@@ -187,7 +192,7 @@ fn with_levels(
     Ok(judgement)
 }
 
-/// The levels of isolation that differ from those stated.
+/// Describes each isolation level whose verdict differs from the expected verdict in `levels`, a JSON object.
 fn differing_levels(levels: &str, judgement: &Judgement) -> Result<Vec<String>, CliError> {
     if levels.is_empty() {
         return Ok(Vec::new());
@@ -205,7 +210,7 @@ fn differing_levels(levels: &str, judgement: &Judgement) -> Result<Vec<String>, 
     Ok(mismatches)
 }
 
-/// A verdict in the words of a manifest.
+/// Returns the name that manifests use for a verdict.
 fn verdict_name(verdict: &Verdict) -> &'static str {
     match verdict {
         Verdict::Valid { .. } => "ok",

@@ -1,4 +1,4 @@
-//! `netsplit matrix`: every system under every family of faults, over many seeds.
+//! `netsplit matrix`: runs every system under every fault family with many seeds, and writes a comparison.
 
 mod check;
 mod servers;
@@ -42,13 +42,13 @@ Examples:
 
 The exit code is 0 if the files were written, and 1 if --check found a difference.";
 
-/// The families of a quick comparison.
+/// The fault families that `--quick` uses.
 const QUICK_NEMESES: &str = "none,partition,crash,power-loss";
 
-/// As many candidates are asked about for each counterexample, in full and in a quick comparison.
+/// The maximum number of shrink candidates to try for each counterexample, in a full comparison and with `--quick`.
 const MAX_SHRINK_CANDIDATES: (usize, usize) = (2000, 16);
 
-/// The tables of the gallery, for programs and for people.
+/// The gallery's index, as CSV and as Markdown.
 const GALLERY_TABLE: &str = "gallery/gallery.csv";
 const GALLERY_PAGE: &str = "gallery/README.md";
 
@@ -143,7 +143,7 @@ impl Arguments {
         })
     }
 
-    /// A first impression does not take the place of a comparison.
+    /// Returns the output directory. `--quick` has a separate default, so that it does not overwrite a full comparison.
     fn out_dir(&self) -> &Path {
         self.out.as_deref().unwrap_or(Path::new(if self.quick { "results/quick" } else { "results" }))
     }
@@ -152,7 +152,8 @@ impl Arguments {
         self.jobs.map_or_else(cpu_count, usize::from)
     }
 
-    /// With the scope of the comparison that is there, if none is asked for: its page tells the command that made it.
+    /// Returns these arguments with the scope of the saved comparison, unless the user specified a scope. The saved
+    /// scope is parsed from the command recorded in `page`, the contents of `matrix.md`.
     fn with_saved_scope(&self, page: &str) -> Result<Arguments, CliError> {
         let has_explicit_scope = self.quick
             || self.seeds.is_some()
@@ -161,7 +162,7 @@ impl Arguments {
             || self.nodes != RunSize::default().nodes
             || !self.latency.is_default();
         let command = describe::parse_command(page).filter(|_| !has_explicit_scope).unwrap_or_default();
-        // the name of the program stands before the command's own
+        // Skip the program name, which precedes the subcommand.
         let args = command.split_whitespace().skip(1);
         let parsed = Arguments::augment_args(clap::Command::new("matrix")).try_get_matches_from(args);
         let saved_arguments = parsed.and_then(|args| Arguments::from_arg_matches(&args)).map_err(|error| {
@@ -174,7 +175,7 @@ impl Arguments {
         Ok(Arguments { check: self.check, jobs: self.jobs, out: self.out.clone(), ..scope.clone() })
     }
 
-    /// The command that makes the same files.
+    /// Returns the command that regenerates the same files.
     fn command(&self, scope: &Scope) -> String {
         let mut command = format!("netsplit matrix --seeds {}", scope.seeds);
         if self.quick {
@@ -256,12 +257,12 @@ fn measure_messages(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     Ok(0)
 }
 
-/// What larger clusters send, if it was measured.
+/// Reads the saved message counts for each cluster size. Returns an empty table if they were not measured.
 fn read_message_counts(out: &Path) -> Result<Table, CliError> {
     if out.join(messages::FILE).is_file() { check::read_table(out, messages::FILE) } else { Ok(Table::default()) }
 }
 
-/// The comparison for people, as its table for programs has it.
+/// Renders the Markdown and HTML pages from the CSV table `csv_table`.
 fn write_pages(out: &Path, csv_table: &Table, command: &str, registry: &Registry) -> Result<(), CliError> {
     let aggregates = stored::parse_aggregates(csv_table);
     write_file(&out.join("matrix.md"), &describe::markdown(&aggregates, command, registry))?;
@@ -272,7 +273,7 @@ fn write_pages(out: &Path, csv_table: &Table, command: &str, registry: &Registry
     write_file(&out.join("matrix.html"), &render_html(out, &aggregates, command, registry)?)
 }
 
-/// The page of the comparison, with what else its folder has.
+/// Renders the HTML comparison page, including any message counts, server results and analyses in `out`.
 fn render_html(out: &Path, aggregates: &[Aggregate], command: &str, registry: &Registry) -> Result<String, CliError> {
     let has_analyses = out.join(page::ANALYSES_PATH).is_file();
     Ok(page::html_with_servers(
@@ -285,7 +286,7 @@ fn render_html(out: &Path, aggregates: &[Aggregate], command: &str, registry: &R
     ))
 }
 
-/// The lessons that the index leads to, in a folder that has nothing else then.
+/// Writes the lessons that the index links to, replacing the whole lessons directory.
 fn write_lessons(out: &Path, registry: &Registry) -> Result<(), CliError> {
     let files = lessons::generate_files(registry).map_err(CliError::internal)?;
     let dir = out.join(lessons::LESSONS_DIR);

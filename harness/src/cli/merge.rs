@@ -1,4 +1,5 @@
-//! `netsplit merge`: from the folders of the shards of a campaign to that of the whole, as one machine would have written it.
+//! `netsplit merge`: combines the output directories of a campaign's shards into the output that a single machine would
+//! have produced.
 
 use std::path::PathBuf;
 

@@ -55,7 +55,7 @@ use netsplit_campaign::jobs::JobsError;
 use netsplit_campaign::{CampaignError, worker};
 use output::{print_important, print_info, warn};
 
-/// Wrong use: arguments, or a file that does not parse.
+/// The exit code for a usage error, such as invalid arguments or a file that does not parse.
 const EXIT_USAGE: u8 = 64;
 
 /// Deterministic chaos testing for distributed systems
@@ -156,7 +156,7 @@ enum Command {
     Man,
 }
 
-/// Why a command did not come to a verdict.
+/// An error that prevents a command from reaching a verdict, with the exit code to return.
 #[derive(Debug)]
 struct CliError {
     exit_code: u8,
@@ -164,11 +164,12 @@ struct CliError {
 }
 
 impl CliError {
-    /// It is one line, whatever names are in it.
+    /// Creates a usage error. Newlines are escaped, so the message stays on one line even if it quotes untrusted names.
     fn usage(message: impl std::fmt::Display) -> CliError {
         CliError { exit_code: EXIT_USAGE, message: message.to_string().replace('\n', "\\n") }
     }
 
+    /// Creates an internal error (exit code 70).
     fn internal(message: impl std::fmt::Display) -> CliError {
         CliError { exit_code: EXIT_HARNESS_FAILURE, message: message.to_string() }
     }
@@ -203,7 +204,7 @@ impl From<CampaignError> for CliError {
     }
 }
 
-/// Runs the program with this process's arguments, over what is in `registry`.
+/// Runs the command-line program with this process's arguments, using the systems, workloads and nemeses in `registry`.
 pub fn main(registry: &Registry) -> ExitCode {
     /// The default stack size of the main thread on Linux and macOS. Windows provides only 1 MiB.
     const STACK_BYTES: usize = 8 << 20;
@@ -219,7 +220,7 @@ pub fn main(registry: &Registry) -> ExitCode {
 }
 
 fn run_command(registry: &Registry) -> ExitCode {
-    // `--seed -1` is a wrong number, and no unknown flag.
+    // Allow negative numbers, so that `--seed -1` is reported as an invalid value instead of an unknown flag.
     let command =
         help::with_groups(Arguments::command()).mut_subcommands(|subcommand| subcommand.allow_negative_numbers(true));
     let parsed = command.clone().try_get_matches().and_then(|matches| Arguments::from_arg_matches(&matches));
@@ -266,10 +267,10 @@ fn run_command(registry: &Registry) -> ExitCode {
     }
 }
 
-/// So many steps of a contradiction are printed.
+/// The maximum number of evidence steps to print for a violation.
 const MAX_EVIDENCE_STEPS: usize = 20;
 
-/// A contradiction, for a person at a terminal.
+/// Prints a violation and its evidence in the terminal.
 fn print_evidence(evidence: &Evidence) {
     let key_suffix = if evidence.key.is_empty() { String::new() } else { format!(" on {}", evidence.key) };
     output::print_indented(&format!("  {}{key_suffix}: {}", evidence.anomaly, evidence.summary));
@@ -292,7 +293,7 @@ fn print_steps(evidence: &Evidence) {
     }
 }
 
-/// How many runs at a time unless a person says otherwise.
+/// Returns the number of CPU cores, which is the default number of parallel runs.
 fn cpu_count() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
@@ -301,12 +302,12 @@ fn create_output_dir(out: &Path) -> Result<(), CliError> {
     capsule::create_output_dir(out).map_err(CliError::usage)
 }
 
-/// Writes the index of the runs in `dir` beside them.
+/// Updates the index page of the runs in `dir`.
 fn update_index(dir: &Path) -> Result<(), CliError> {
     browse::index::update(dir).map_err(|error| write_error(&dir.join(browse::index::FILE), &error))
 }
 
-/// The files of a run could not be written.
+/// Returns the error for output files that could not be written.
 fn write_error(dir: &Path, error: &std::io::Error) -> CliError {
     CliError::internal(format!(
         "cannot write {}: {error}; free some disk space or choose another directory with --out",

@@ -1,4 +1,5 @@
-//! `netsplit check` of a history of netsplit's own: beside it lies the capsule, which says what the run was held to.
+//! Implements `netsplit check` for a history that netsplit recorded. The capsule next to the history determines which
+//! checkers to use.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -14,7 +15,7 @@ use crate::judge::{run_checkers, worst_exit_code};
 use crate::plan::case::Case;
 use crate::registry::Registry;
 
-/// The run of which `history` is the file; `None` for a history from elsewhere.
+/// Returns the test case that produced the history file, or `None` if the history is not part of a netsplit run.
 pub(super) fn find_case(history: &Path) -> Option<Case> {
     let capsule = history.with_file_name("capsule.json");
     let has_standard_name = history.file_name().is_some_and(|name| name == "history.jsonl");
@@ -22,7 +23,7 @@ pub(super) fn find_case(history: &Path) -> Option<Case> {
     loaded_capsule.map(|(_, case)| case)
 }
 
-/// Judges the history by all checkers of its run; returns the exit code of the worst verdict.
+/// Checks the history with all checkers of the original run, and returns the exit code of the most severe verdict.
 pub(super) fn check(path: &Path, case: &Case, history: &History) -> u8 {
     let (system, workload, level) = (case.system.name, case.workload.name, case.applicable_claim().level.description());
     warn(&format!(

@@ -1,4 +1,4 @@
-//! `netsplit new`: writes a crate with a system of one's own, to begin from. Its files are those of `harness/template`.
+//! `netsplit new`: generates a starter crate for the user's own system from the files in `harness/template`.
 
 mod compose;
 mod service;
@@ -27,16 +27,16 @@ pub(super) struct Arguments {
     netsplit: Option<String>,
 }
 
-/// The name in the template, which the new crate's takes the place of.
+/// The crate name in the template, which is replaced with the new crate's name.
 const TEMPLATE_CRATE_NAME: &str = "own-system";
 
-/// What stands in the template's manifest for the crate `netsplit`.
+/// The `netsplit` dependency in the template's manifest, which is replaced with the actual source.
 const TEMPLATE_DEPENDENCY: &str = "path = \"..\"";
 
 /// The source of the crate `netsplit-testing` in the template's manifest.
 const TESTING_SOURCE: &str = "path = \"../testing\"";
 
-/// Names of the language and of crates that every crate knows.
+/// Rust keywords and crate names that a new crate cannot use as its name.
 const RESERVED_NAMES: &[&str] = &[
     "netsplit",
     "netsplit-testing",

@@ -1,9 +1,14 @@
-//! Who listens: a person, who reads lines, or a program, which reads one JSON document a line.
+//! Writes command output, either as text or as one JSON document per line.
 //!
-//! A document has its `kind` first: `run` and `runs` of `netsplit run`, `verdict` of `check`, `rung` of `check --ladder`, `row` of
-//! `check --manifest`, `matrix` and `planted-bugs`, `replay`, `shrink`, `explain`, `check-determinism`, `list`, `doctor`, `bench`, and
-//! `campaign` of `campaign` and `merge`, which is what `results.json` holds. Errors go to standard error as they do for people, with
-//! the same exit codes.
+//! The first field of each JSON document is `kind`:
+//!
+//! - `netsplit run` prints `run` and `runs`.
+//! - `check` prints `verdict`, or `rung` with `--ladder`, or `row` with `--manifest`.
+//! - `campaign` and `merge` print `campaign`, which has the contents of `results.json`.
+//! - `matrix`, `planted-bugs`, `replay`, `shrink`, `explain`, `check-determinism`, `list`, `doctor` and `bench` each
+//!   have their own kind.
+//!
+//! In both formats, errors go to standard error as text, and the exit codes are the same.
 
 use std::io::{ErrorKind, Write};
 use std::sync::OnceLock;
@@ -18,13 +23,13 @@ use crate::judge::Overall;
 use crate::report::verdict_style;
 use crate::untrusted::{escape_for_terminal, truncate_and_escape};
 
-/// The columns of a line where no terminal says how many there are.
+/// The line width to use when the output is not a terminal.
 pub(super) const DEFAULT_COLUMNS: usize = 80;
 
-/// What `--format` takes: lines for people, or one JSON document a line.
+/// The values of `--format`: human-readable text, or one JSON document per line.
 pub(super) const FORMATS: [&str; 2] = ["human", "json"];
 
-/// The arguments of every command.
+/// The output options, which every command accepts.
 #[derive(Clone, Debug, clap::Args)]
 #[group(skip)]
 #[command(next_help_heading = "Output options")]
@@ -50,7 +55,7 @@ struct OutputMode {
 static OUTPUT_MODE: OnceLock<OutputMode> = OnceLock::new();
 
 impl Arguments {
-    /// From here on it is printed like this.
+    /// Sets the output mode for the rest of the process.
     pub(super) fn apply(&self) {
         let json = self.format == FORMATS[1];
         OUTPUT_MODE.get_or_init(|| OutputMode { json, quiet: self.quiet, verbose: self.verbose });
@@ -61,42 +66,42 @@ fn output_mode() -> OutputMode {
     OUTPUT_MODE.get().copied().unwrap_or_default()
 }
 
-/// The columns of the terminal that a person looks at; `None` where the text goes elsewhere.
+/// Returns the width of the terminal, or `None` if standard output is not a terminal.
 pub(super) fn terminal_width() -> Option<usize> {
     let terminal = Term::stdout();
     terminal.size_checked().filter(|_| terminal.is_term()).map(|(_, columns)| columns.into())
 }
 
-/// Whether findings are printed in full.
+/// Returns `true` if `--verbose` is set.
 pub(super) fn is_verbose() -> bool {
     output_mode().verbose
 }
 
-/// Whether a program listens.
+/// Returns `true` if the output format is JSON.
 pub(super) fn is_json() -> bool {
     output_mode().json
 }
 
-/// A line for a person who wants to hear everything.
+/// Prints an informational line, unless `--quiet` is set or the format is JSON.
 pub(super) fn print_info(line: &str) {
     if !output_mode().quiet {
         print_important(line);
     }
 }
 
-/// A line for a person, even one who wants to hear of findings only. What it quotes may be untrusted.
+/// Prints a line even with `--quiet`, but not in JSON mode. The line is sanitized, because it may quote untrusted text.
 pub(super) fn print_important(line: &str) {
     if !is_json() {
         print(&sanitize(line));
     }
 }
 
-/// What may be untrusted, as a person gets to see it.
+/// Makes untrusted text safe to display.
 fn sanitize(line: &str) -> String {
     if is_verbose() { escape_for_terminal(line) } else { truncate_and_escape(line) }
 }
 
-/// A line of a run for a person: its verdict stands out where colours are wanted.
+/// Prints the result line of a run, and colors the verdict if colors are enabled. `--quiet` suppresses valid runs.
 pub(super) fn print_verdict_line(line: &str, overall: Overall) {
     if is_json() || output_mode().quiet && overall == Overall::Valid {
         return;
@@ -105,7 +110,7 @@ pub(super) fn print_verdict_line(line: &str, overall: Overall) {
     print(&text.replacen(overall.label(), &colorize(&verdict_style(overall), overall.label()), 1));
 }
 
-/// A line of a finding, which goes on further to the right where a terminal is too narrow for it.
+/// Prints one line of a finding. If the terminal is too narrow, the line is wrapped with a hanging indent.
 pub(super) fn print_indented(line: &str) {
     if !is_json() {
         print(&wrap_to_width(&sanitize(line).replace('\n', "\\n"), terminal_width(), EVIDENCE_INDENT));
@@ -115,7 +120,8 @@ pub(super) fn print_indented(line: &str) {
 const VERDICT_INDENT: &str = "            ";
 const EVIDENCE_INDENT: &str = "      ";
 
-/// The text broken between words to the columns of a terminal. Scripts get whole lines, so that they can search them.
+/// Wraps text at word boundaries to the terminal width. If `columns` is `None`, lines are left intact so that scripts
+/// can search them.
 fn wrap_to_width(text: &str, columns: Option<usize>, indent: &str) -> String {
     let Some(columns) = columns else { return text.to_owned() };
     let options = Options::new(columns).subsequent_indent(indent).word_splitter(WordSplitter::NoHyphenation);
@@ -123,7 +129,7 @@ fn wrap_to_width(text: &str, columns: Option<usize>, indent: &str) -> String {
     text.lines().flat_map(|line| wrap(line, &options)).collect::<Vec<_>>().join("\n")
 }
 
-/// A line that begins with its name, and goes on below the text after it: `why       Crash n1, …`.
+/// Prints a label followed by text, wrapped with a hanging indent. For example: `why       Crash n1, …`.
 pub(super) fn print_labeled(name: &str, text: &str) {
     if is_json() {
         return;
@@ -137,7 +143,7 @@ pub(super) fn print_labeled(name: &str, text: &str) {
     }
 }
 
-/// Colours are for a person at a terminal who does not mind them (<https://no-color.org>).
+/// Applies `style` to `text` if standard output is a terminal and colors are enabled (see <https://no-color.org>).
 fn colorize(style: &Style, text: &str) -> String {
     let use_color = Term::stdout().is_term() && console::colors_enabled() && !text.is_empty();
     if use_color { style.clone().force_styling(true).apply_to(text).to_string() } else { text.to_owned() }
@@ -164,16 +170,16 @@ pub(super) fn print_workflow_command(command: &str) {
 
 fn write_line(line: &str) {
     match writeln!(std::io::stdout().lock(), "{line}") {
-        // A reader that went away (`| head`) ends the output, not the command.
+        // A broken pipe (as with `| head`) ends the output, but is not an error for the command.
         Err(error) if error.kind() != ErrorKind::BrokenPipe => drop(STDOUT_ERROR.set(error.to_string())),
         _ => {}
     }
 }
 
-/// Why something was not printed, if the reader was there.
+/// The first error from writing to standard output, other than a broken pipe.
 static STDOUT_ERROR: OnceLock<String> = OnceLock::new();
 
-/// The exit code, unless what was printed did not arrive.
+/// Returns `exit_code`, or an error if an earlier write to standard output failed.
 pub(super) fn check_stdout(exit_code: u8) -> Result<u8, CliError> {
     match STDOUT_ERROR.get() {
         None => Ok(exit_code),
@@ -181,9 +187,9 @@ pub(super) fn check_stdout(exit_code: u8) -> Result<u8, CliError> {
     }
 }
 
-/// A line about what went wrong, for whoever listens.
+/// Prints a warning or an error to standard error, in every output mode.
 pub(super) fn warn(line: &str) {
-    // Nobody is left to be told that nobody listens.
+    // If standard error is closed, there is nowhere to report the failure.
     let _write_result = writeln!(std::io::stderr().lock(), "netsplit: {}", truncate_and_escape(line));
 }
 
@@ -194,7 +200,7 @@ pub(super) fn progress(line: &str) {
     }
 }
 
-/// A document for a program.
+/// Prints `body` as a JSON document with the given `kind`. Does nothing in text mode.
 pub(super) fn emit_json(kind: &str, body: &impl Serialize) {
     #[derive(Serialize)]
     struct Document<'a, T> {

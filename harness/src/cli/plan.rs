@@ -1,4 +1,4 @@
-//! `netsplit plan`: shows what a run would do.
+//! `netsplit plan`: prints the plan for a seed without running it.
 
 use super::CliError;
 use super::config::PlanArguments;
@@ -26,7 +26,7 @@ pub(super) struct Arguments {
     json: bool,
 }
 
-/// Without `--json` what is printed is a schedule file: the faults, for `netsplit run --schedule`.
+/// Prints the faults as a schedule file for `netsplit run --schedule`, or the complete plan with `--json`.
 pub(super) fn plan(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let source = arguments.plan.source(registry)?;
     let case = source.case(arguments.seed).map_err(CliError::usage)?;
@@ -42,7 +42,7 @@ pub(super) fn plan(arguments: &Arguments, registry: &Registry) -> Result<u8, Cli
     Ok(0)
 }
 
-/// What a schedule does not hold, as comments.
+/// Returns the comment lines at the top of a schedule file, which describe the rest of the plan.
 fn schedule_header(case: &Case, command: &str) -> String {
     let operations: usize = case.scripts.iter().map(Vec::len).sum();
     let length = humantime::format_duration(std::time::Duration::from_millis(case.length_ms));

@@ -1,4 +1,4 @@
-//! `netsplit planted-bugs`: every planted bug, and its right twin, over many seeds.
+//! `netsplit planted-bugs`: runs each buggy variant and its correct implementation with many seeds.
 
 mod check;
 
@@ -42,7 +42,7 @@ Exit codes:
   70   internal error
   130  interrupted";
 
-/// The table for other programs, in the folder that is named.
+/// The name of the CSV results file in the output directory.
 const CSV_FILE: &str = "zoo.csv";
 
 /// Arguments of `planted-bugs`.
@@ -84,8 +84,8 @@ impl Arguments {
     }
 }
 
-/// One bug after another, and its row is written as soon as it is known: the whole takes an hour or more, and an interrupt leaves
-/// what is done.
+/// Tests the buggy variants one at a time. Each row is saved as soon as it is complete, because a full run takes an
+/// hour or more and may be interrupted.
 pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let selected_bugs = select_bugs(&arguments.bugs)?;
     interrupt::install_handlers("stopping after the current runs; completed rows are saved");
@@ -116,7 +116,7 @@ pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result
     Ok(u8::from(new_rows.rows.is_empty() || new_rows.rows().any(|row| row.text("right") != "true")))
 }
 
-/// The bugs of these names; all, if none is named.
+/// Returns the bugs with the given names, or all bugs if `names` is empty.
 fn select_bugs(names: &[String]) -> Result<Vec<Bug>, CliError> {
     let unknown = names.iter().find(|name| !BUGS.iter().any(|bug| bug.system == name.as_str()));
     if let Some(name) = unknown {
@@ -135,7 +135,7 @@ fn skip_reason(bug: &Bug, registry: &Registry) -> Option<String> {
     bug.check_registered(registry).err().map(|unknown| format!("{}: {}", bug.system, unknown.short_message()))
 }
 
-/// The row of a bug, which is printed as soon as it is known.
+/// Searches for one bug, prints the result, and returns the bug's table row.
 fn test_bug(
     bug: &Bug,
     runs: &mut SignaturesByCell,
@@ -151,7 +151,7 @@ fn test_bug(
     } else {
         planted_bugs::shrink_example(&bug_result, registry, &interrupt::stop_requested)?
     };
-    // a search that was stopped ends with a witness that is larger than it has to be
+    // Discard the row after an interrupt, because the counterexample may not be fully shrunk.
     if interrupt::stop_requested() {
         Err(JobsError::Stopped { done: 0, all: 1 })
     } else {
@@ -170,7 +170,7 @@ pub(super) fn write_file(path: &Path, text: &str) -> Result<(), CliError> {
     std::fs::write(path, text).map_err(|error| write_error(path, &error))
 }
 
-/// The rows of a table, for a program: the columns of its CSV by their names.
+/// In JSON mode, prints each table row as a document whose keys are the CSV column names.
 pub(super) fn emit_json_rows(kind: &str, table: &Table) {
     for row in &table.rows {
         output::emit_json(kind, &table.head.iter().zip(row).collect::<BTreeMap<_, _>>());

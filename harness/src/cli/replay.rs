@@ -1,4 +1,4 @@
-//! `netsplit replay`: runs a capsule again and compares.
+//! `netsplit replay`: runs a capsule again and compares the result with the recording.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -43,7 +43,8 @@ pub(super) struct Arguments {
     consent: ProgramConsent,
 }
 
-/// Whether a capsule may run programs of this machine, which a stranger's would name as well.
+/// The user's permission to run the programs that a capsule names. It is required because a capsule from an untrusted
+/// source can name any program on this machine.
 #[derive(clap::Args)]
 pub(super) struct ProgramConsent {
     /// Allow netsplit to run the programs named in the capsule, with the permissions of your user account. netsplit
@@ -53,7 +54,7 @@ pub(super) struct ProgramConsent {
 }
 
 impl ProgramConsent {
-    /// Lets the programs of the capsule at `path` run, if that was said.
+    /// If `--run-programs` is set, allows the programs of the capsule at `path` to run, and remembers that choice.
     pub(super) fn apply(&self, path: &Path, registry: &Registry) -> Result<(), CliError> {
         if self.run_programs
             && let (_, Case { plan: Plan { cluster: Some(cluster), .. }, .. }) = read_capsule(path, registry)?
@@ -65,8 +66,10 @@ impl ProgramConsent {
     }
 }
 
-/// The exit code is that of the run's verdict; a run that differs from its capsule is a failure of the harness, unless it is to
-/// be kept as it is, or is kept for a bug.
+/// Replays a run and returns the exit code of its verdict.
+///
+/// A replay that differs from its capsule is an internal error, unless `--keep` is set, the capsule is a regression
+/// test, or a different engine version recorded it.
 pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let path = capsule_path(&run_path::resolve(arguments.run.as_deref())?);
     arguments.consent.apply(&path, registry)?;
@@ -96,7 +99,8 @@ pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, C
         }
         let overall = match (status, results.overall) {
             (RegressionStatus::Broken, overall) => overall.max(Overall::Invalid),
-            // The shifts say that the bug is mended, where its own small run has nothing left to say.
+            // A minimal run can become vacuous once its bug is fixed. It counts as valid, because the variations
+            // confirm the fix.
             (RegressionStatus::Same | RegressionStatus::Differs, Overall::Vacuous) => Overall::Valid,
             (_, overall) => overall,
         };
@@ -115,7 +119,7 @@ pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     Ok(results.overall.exit_code())
 }
 
-/// What is said of a run that differs since this version of netsplit shows its programs other things than the one that wrote the capsule.
+/// Returns the message for a replay that differs because the capsule was recorded with another version of the engine.
 pub(super) fn engine_mismatch_message(capsule: &Capsule, trial: &Trial) -> String {
     let (recorded_verdict, current_verdict) = (capsule.verdict, trial.results.overall);
     let verdict_summary = match trial.signatures().first() {
@@ -131,7 +135,8 @@ pub(super) fn engine_mismatch_message(capsule: &Capsule, trial: &Trial) -> Strin
     )
 }
 
-/// Says what a kept capsule comes to, unless all is as it was: it is held to its bug, and not to the bytes of its run.
+/// Runs a capsule as a regression test, and prints the status unless nothing changed. A regression test checks for its
+/// bug, not for an identical digest.
 fn run_regression_test(file: &Path, registry: &Registry) -> RegressionStatus {
     let result = regressions::replay(file, registry, cpu_count(), &|| ());
     if result.kept != RegressionStatus::Same {
@@ -140,7 +145,7 @@ fn run_regression_test(file: &Path, registry: &Registry) -> RegressionStatus {
     result.kept
 }
 
-/// Runs a shift of the plan, which has no digest to be held to; what it shows is printed.
+/// Runs a variation of the capsule's plan and prints its findings. A variation has no recorded digest to compare with.
 fn replay_variation(
     path: &Path,
     variation: u64,
@@ -162,7 +167,8 @@ fn replay_variation(
     Ok(results.overall.exit_code())
 }
 
-/// Keeps a run for the bug that it shows, or that the run of the capsule at `path` once showed.
+/// Saves the run to `file` as a regression test, for either its current bug or the bug recorded for the capsule at
+/// `path`.
 fn save_regression_test(file: &Path, path: &Path, capsule: Capsule, trial: &Trial) -> Result<(), CliError> {
     let saved_capsule = regressions::save(file, path, capsule, trial).map_err(|error| save_error(file, &error))?;
     let bug = saved_capsule.bug.unwrap_or_default();
@@ -176,7 +182,7 @@ fn save_error(file: &Path, error: &std::io::Error) -> CliError {
     CliError::usage(format!("cannot write {}: {error}; choose another path with --keep", file.display()))
 }
 
-/// Reads a capsule; an `Err` says what to name in place of a file that is none.
+/// Reads a capsule. If `path` is not a capsule, the error suggests passing a run directory instead.
 pub(super) fn read_capsule(path: &Path, registry: &Registry) -> Result<(Capsule, Case), CliError> {
     Capsule::read(path, registry).map_err(|error| {
         let has_log = path.with_file_name(capsule::LOG_FILE).is_file();
@@ -189,7 +195,7 @@ pub(super) fn read_capsule(path: &Path, registry: &Registry) -> Result<(Capsule,
     })
 }
 
-/// Reads a capsule and runs it again; an `Err` if it is no capsule that can be run here.
+/// Reads a capsule and runs it again. Fails if the capsule is invalid or cannot run on this machine.
 pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial), CliError> {
     let file_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", path.display()));
     let (capsule, case) = read_capsule(path, registry)?;
@@ -209,14 +215,14 @@ pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial)
     Ok((capsule, trial))
 }
 
-/// An `Err` if the run can't be had again, so that a search for a smaller one would compare nothing.
+/// Returns an error if the run cannot be replayed exactly, which shrinking requires.
 pub(super) fn require_replayable(path: &Path, registry: &Registry) -> Result<(), CliError> {
     let (_, case) = read_capsule(path, registry)?;
     let not_replayable = || CliError::usage(format!("{}: {NO_REPLAY_REASON}", path.display()));
     if case.is_nondeterministic() { Err(not_replayable()) } else { Ok(()) }
 }
 
-/// Says it when the run may be another one, since its programs are.
+/// Prints a warning if the run's programs or files have changed since the capsule was recorded.
 pub(super) fn warn_if_programs_changed(capsule: &Capsule, case: &Case) {
     let mut current_digests =
         case.plan.cluster.as_ref().map(cluster::ProgramCluster::program_digests).unwrap_or_default();
@@ -228,7 +234,7 @@ pub(super) fn warn_if_programs_changed(capsule: &Capsule, case: &Case) {
     }
 }
 
-/// An `Err` says what differs first between a run and its capsule, the file at `path`.
+/// Compares a replay with its capsule at `path`. The error describes the first difference.
 pub(super) fn compare(path: &Path, capsule: &Capsule, trial: &Trial) -> Result<(), CliError> {
     if trial.results.digest == capsule.digest && trial.results.overall == capsule.verdict {
         return Ok(());
@@ -236,7 +242,7 @@ pub(super) fn compare(path: &Path, capsule: &Capsule, trial: &Trial) -> Result<(
     Err(CliError::internal(describe_difference(path, &trial.recording)))
 }
 
-/// What differs first between the history beside the capsule, if there is one, and the one of this run.
+/// Describes the first difference between the replayed history and the saved history next to the capsule.
 fn describe_difference(capsule: &Path, recording: &Recording) -> String {
     let prefix = "the replay differs from the recorded run";
     let history_path = capsule.with_file_name("history.jsonl");

@@ -1,4 +1,4 @@
-//! `netsplit run`: from seeds to verdicts and files.
+//! `netsplit run`: runs a range of seeds, prints the verdicts and writes the output files.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -71,35 +71,36 @@ pub(super) struct Arguments {
     out: PathBuf,
 }
 
-/// Why a seed has no files.
+/// The reason that a seed did not produce a saved run.
 enum SeedError {
-    /// It could not be run; others may.
+    /// This seed could not run, but other seeds may succeed.
     Run(String),
-    /// Nor could any other.
+    /// No seed can run.
     Fatal(String),
-    /// Its programs did not come up. If those of no seed before did, none will.
+    /// The programs did not start. This is fatal unless an earlier seed finished.
     Startup(String),
-    /// Its files can't be written, nor can any other's.
+    /// The output files could not be written, which is fatal for all seeds.
     Write(CliError),
 }
 
-/// What is kept of a run when its files are written.
+/// The data that stays in memory after a run's files are written.
 pub(super) struct FinishedRun {
     pub(super) case: Case,
     pub(super) results: Results,
     pub(super) dir: PathBuf,
     coverage: Coverage,
-    /// What its clients were drawn to do, in lines.
+    /// Lines that describe the client load of this seed.
     load: Vec<String>,
-    /// What to look at first, if the test may be wrong.
+    /// A troubleshooting hint, if the history suggests that the test is misconfigured.
     pub(super) hint: Option<&'static str>,
-    /// All of it, if it is the first to show one of its findings: that one is cut down, or described as it is.
+    /// The complete run, retained only if it is the first run with one of its findings. It is used for shrinking and
+    /// for the summary.
     pub(super) trial: Option<Trial>,
 }
 
 pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let source = arguments.plan.source(registry)?;
-    // What is wrong with one plan is wrong with all: say it before anything starts.
+    // A configuration error affects every seed, so report it before any run starts.
     let first_case = source.case(arguments.seed.start).map_err(CliError::usage)?;
     require_server(&first_case.registry)?;
     if arguments.plan.redis == RedisKind::Server && first_case.system.redis.is_none() {
@@ -134,31 +135,31 @@ pub(super) fn require_server(registry: &Registry) -> Result<(), CliError> {
     hint.map_or(Ok(()), |hint| Err(CliError::internal(hint)))
 }
 
-/// Runs of several seeds.
+/// A batch of runs over a range of seeds.
 pub(super) struct Batch<'a> {
-    /// Draws their plans.
+    /// Generates the plan for each seed.
     pub(super) source: PlanSource,
-    /// Which seeds.
+    /// The seeds to run.
     pub(super) seeds: Range<u64>,
-    /// How many runs at a time; as many as there are cores if left out.
+    /// The number of parallel runs. Defaults to the number of CPU cores.
     pub(super) jobs: Option<u16>,
-    /// Whether they fail unless they cover all that their faults can hit.
+    /// Whether the batch is inconclusive unless its faults affect every possible target.
     pub(super) require_coverage: bool,
-    /// The version of the real Redis that they run on, if they do.
+    /// The version of the real Redis server, if the runs use one.
     pub(super) redis_version: Option<String>,
-    /// Where their folders go.
+    /// The directory that contains the run directories.
     pub(super) out: &'a Path,
-    /// Whether it tells what the nodes log.
+    /// Whether to print the nodes' logs.
     pub(super) print_log: bool,
-    /// Whether what is found is cut down.
+    /// Whether to shrink failing runs.
     pub(super) shrink_failures: bool,
 }
 
 impl Batch<'_> {
-    /// Runs, judges and stores them all, and tells of them.
+    /// Runs, checks and saves every seed, prints the results, and returns the exit code.
     pub(super) fn run(&self) -> Result<u8, CliError> {
         let Batch { source, seeds, require_coverage: require, out, .. } = self;
-        // What is wrong with one plan is wrong with all: say it before anything starts.
+        // A configuration error affects every seed, so report it before any run starts.
         let first_case = source.case(seeds.start).map_err(CliError::usage)?;
         create_output_dir(out)?;
         interrupt::install_handlers("stopping after the current runs finish");
@@ -171,7 +172,7 @@ impl Batch<'_> {
             print_info(&format!("timeouts    {}", timeouts.join(", ")));
         }
         let (finished, failures) = self.run_seeds(total, varies_by_seed);
-        // Seeds are begun in order, and what was begun was ended: what is missing is the rest.
+        // Seeds start in order, and every started seed is completed, so the skipped seeds are the end of the range.
         let skipped_seeds = seeds.start + (finished.len() + failures) as u64..seeds.end;
         let failing_trials = finished.iter().filter_map(|run| run.trial.as_ref()).filter(|_| self.shrink_failures);
         let shrunk_runs = smallest::shrink_each_finding(failing_trials, self.redis_version.as_deref(), out)?;
@@ -187,7 +188,7 @@ impl Batch<'_> {
         Ok(worst_exit_code(finished.iter().map(|run| run.results.overall.exit_code()).chain(extra_exit_codes)))
     }
 
-    /// Runs each seed; with how many could not be run.
+    /// Runs each seed. Returns the finished runs and the number of seeds that could not run.
     fn run_seeds(&self, total: u64, varies_by_seed: bool) -> (Vec<FinishedRun>, usize) {
         let bar = progress(total);
         let (mut finished, mut failures, mut seen_signatures) = (Vec::new(), 0, BTreeSet::new());
@@ -197,7 +198,7 @@ impl Batch<'_> {
         jobs.for_each_ordered(
             self.seeds.clone(),
             |seed| {
-                // The first of many valid runs is the one that is shown at the end.
+                // The first seed always keeps its report, because the summary links to it if all runs are valid.
                 let keep_all_files = total <= MAX_RUNS_WITH_REPORTS || seed == self.seeds.start || self.print_log;
                 run_seed(seed, &self.source, self.redis_version.as_deref(), self.out, keep_all_files)
             },
@@ -235,7 +236,7 @@ impl Batch<'_> {
     }
 }
 
-/// What is run: `redis · register · partition,crash · seed 0`.
+/// Formats the header line, such as `redis · register · partition,crash · seed 0`.
 fn format_header(first_case: &Case, varies_by_seed: bool, seeds: &Range<u64>) -> String {
     let (workload, nemesis) = (&first_case.plan.workload, &first_case.plan.nemesis);
     let scenario =
@@ -248,13 +249,15 @@ fn format_header(first_case: &Case, varies_by_seed: bool, seeds: &Range<u64>) ->
     format!("{} · {scenario} · {seeds}", first_case.system.name)
 }
 
-/// Of so many runs each keeps all files: people read them. Of more, the valid ones keep what the others can be had from.
+/// The maximum batch size for which every run keeps all of its files. In a larger batch, valid runs keep only the files
+/// needed to regenerate the rest.
 const MAX_RUNS_WITH_REPORTS: u64 = 50;
 
-/// What a valid run of many keeps.
+/// The files that a valid run keeps in a large batch.
 const MINIMAL_FILES: [&str; 3] = ["capsule.json", "results.json", "history.jsonl"];
 
-/// Writes what is kept of a run; all of it, or of a valid one what its report can be made from.
+/// Writes a run's files. Unless `keep_all_files` is set, a valid run that can be replayed gets only the files in
+/// `MINIMAL_FILES`.
 fn write_run(trial: &Trial, dir: &Path, redis_version: Option<&str>, keep_all_files: bool) -> io::Result<()> {
     if keep_all_files || trial.results.overall != Overall::Valid || trial.case.is_nondeterministic() {
         return trial.write(dir, redis_version);
@@ -268,7 +271,7 @@ fn write_run(trial: &Trial, dir: &Path, redis_version: Option<&str>, keep_all_fi
     capsule::point_latest(dir)
 }
 
-/// Draws, runs, judges and stores one seed.
+/// Plans, runs, checks and saves one seed.
 fn run_seed(
     seed: u64,
     source: &PlanSource,
@@ -288,7 +291,7 @@ fn run_seed(
     Ok(FinishedRun { case, results, dir, coverage, load, hint, trial })
 }
 
-/// Leaves the log of a run that did not come to its end in its folder.
+/// Saves the log of a run that did not finish to its directory, and returns the corresponding error.
 fn handle_unfinished(dir: &Path, UnfinishedRun { reason, log }: UnfinishedRun) -> SeedError {
     let make_error = match &reason {
         SimulationError::Programs(ProgramError::NotReady { .. }) => SeedError::Startup,
@@ -306,7 +309,7 @@ fn handle_unfinished(dir: &Path, UnfinishedRun { reason, log }: UnfinishedRun) -
     make_error(message)
 }
 
-/// One run: a line for people, a document for programs.
+/// Prints the result of one run, as text or as a JSON document.
 fn print_run(run: &FinishedRun, varies_by_seed: bool) {
     let results = &run.results;
     let overall = &results.stats.overall;
@@ -332,7 +335,7 @@ fn print_run(run: &FinishedRun, varies_by_seed: bool) {
     output::emit_json("run", &document);
 }
 
-/// What its nodes logged.
+/// Prints the log lines of the run's nodes.
 fn print_node_logs(run: &FinishedRun) {
     let text = std::fs::read_to_string(run.dir.join("log.txt")).unwrap_or_default();
     for log::Line { at, host, text } in
@@ -342,9 +345,8 @@ fn print_node_logs(run: &FinishedRun) {
     }
 }
 
-/// `seed 7    valid    2131 operations, 97.2% succeeded, 9 of 9 faults took effect, 34.5 s
-/// simulated`; with `varies_by_seed`, what the clients
-/// did and where the faults came from, since other seeds have others.
+/// Formats a run's result, such as `seed 7    valid    2131 operations, 97.2% succeeded, 9 of 9 faults took effect,
+/// 34.5 s simulated`. If `varies_by_seed` is set, the text also names the workload and the nemesis.
 fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
     let results = &run.results;
     let overall = &results.stats.overall;
@@ -392,7 +394,7 @@ fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
     lines.iter().map(|line| sanitize(line, usize::MAX)).collect::<Vec<_>>().join("\n            ")
 }
 
-/// What a run was drawn with that its command does not say.
+/// Describes the settings that were chosen by the seed and are not visible in the command line.
 fn describe_seed_settings(case: &Case) -> Vec<String> {
     let mut description = Vec::new();
     if !case.swarm.is_empty() {
@@ -415,10 +417,11 @@ fn describe_seed_settings(case: &Case) -> Vec<String> {
     description
 }
 
-/// How many of the missing goals are named.
+/// The maximum number of missed coverage targets to list.
 const MAX_LISTED_TARGETS: usize = 12;
 
-/// What the runs covered together, and with `--require-coverage` what they did not. Whether that is required and missing.
+/// Prints the combined fault coverage of the runs, and the missed targets if `require_coverage` is set. Returns `true`
+/// if coverage is required but incomplete.
 fn report_coverage(finished: &[FinishedRun], require_coverage: bool) -> bool {
     let mut coverage = Coverage::default();
     for run in finished {

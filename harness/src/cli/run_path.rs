@@ -1,14 +1,16 @@
-//! The run that a command is about: by its folder, its capsule or its name, and the latest where none is named.
+//! Resolves a command's RUN argument, which can be a run directory, a capsule or a run name. The default is the latest
+//! run.
 
 use std::path::{Path, PathBuf};
 
 use super::CliError;
 use crate::capsule::resolve_latest;
 
-/// Where `netsplit run` puts runs.
+/// The default output directory of `netsplit run`.
 pub(super) const DEFAULT_RUNS_DIR: &str = "results/runs";
 
-/// The folder or the capsule; what is neither here nor in [`DEFAULT_RUNS_DIR`] is left for its reader to refuse.
+/// Returns the path of the run directory or capsule. A path that exists neither as given nor in [`DEFAULT_RUNS_DIR`] is
+/// returned unchanged, so that the caller reports the error when it reads the path.
 pub(super) fn resolve(run_arg: Option<&Path>) -> Result<PathBuf, CliError> {
     let runs_dir = Path::new(DEFAULT_RUNS_DIR);
     let Some(run_arg) = run_arg else {
@@ -25,14 +27,15 @@ pub(super) fn resolve(run_arg: Option<&Path>) -> Result<PathBuf, CliError> {
     Ok(resolve_latest(if is_name { &path_in_runs_dir } else { run_arg }))
 }
 
-/// The same, but of the latest run, where none is named, what `netsplit run` cut it down to.
+/// Like [`path`], but defaults to the shrunk version of the latest run if there is one.
 pub(super) fn resolve_preferring_shrunk(run_arg: Option<&Path>) -> Result<PathBuf, CliError> {
     let path = resolve(run_arg)?;
     let shrunk = if run_arg.is_none() { find_shrunk(&path) } else { None };
     Ok(shrunk.unwrap_or(path))
 }
 
-/// The run beside this one that came of it. One that is older came of another run of the same name.
+/// Returns the directory of the shrunk version of `latest`. A shrunk run that is older than `latest` is ignored,
+/// because it came from an earlier run with the same name.
 fn find_shrunk(latest: &Path) -> Option<PathBuf> {
     let original_run = latest.canonicalize().ok()?;
     let name = format!("{}-shrunk", original_run.file_name()?.to_str()?);
@@ -41,7 +44,8 @@ fn find_shrunk(latest: &Path) -> Option<PathBuf> {
     is_newer.then(|| latest.with_file_name(name))
 }
 
-/// Where runs are put that come of this one: beside its folder.
+/// Returns the directory for runs that are derived from this capsule: the parent of its run directory, or else
+/// [`DEFAULT_RUNS_DIR`].
 pub(super) fn derived_runs_dir(capsule: &Path) -> PathBuf {
     let run_dir = capsule.parent().filter(|_| capsule.file_name().is_some_and(|name| name == "capsule.json"));
     let parent_dir = run_dir.and_then(Path::parent).filter(|parent_dir| !parent_dir.as_os_str().is_empty());

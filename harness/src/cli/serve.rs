@@ -1,4 +1,4 @@
-//! `netsplit serve`: a cluster on the real sockets of this machine, until Ctrl-C.
+//! `netsplit serve`: runs a cluster on real local sockets until Ctrl-C.
 
 mod cluster;
 mod describe;
@@ -20,7 +20,7 @@ use crate::registry::Registry;
 use crate::serve::layout::Layout;
 use crate::serve::{node, redis};
 
-/// The name of the command that keeps a program no longer than whoever started it.
+/// The name of the hidden subcommand that runs a program and kills it when the parent process exits.
 pub(super) const GUARD_COMMAND: &str = "guard";
 
 const DEFAULT_COOKIE: &str = "netsplit";
@@ -58,7 +58,8 @@ pub(super) struct Arguments {
     until_eof: bool,
 }
 
-/// Exit code 0 after Ctrl-C; 70 if the cluster could not be started, or its only node ended.
+/// Returns exit code 0 after Ctrl-C. Returns 70 if the cluster cannot start, or if the node selected with `--node`
+/// stops.
 pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let system = registry.system(&arguments.system).map_err(CliError::usage)?;
     let redis = match (&arguments.redis, system.redis) {
@@ -90,12 +91,12 @@ pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     }
 }
 
-/// The folder of one host of `system` under `data`: two systems never read each other's files.
+/// Returns the data directory of one host. The path includes the system's name, so that two systems never share files.
 fn host_data_dir(data: &Path, system: &System, host: &str) -> PathBuf {
     data.join(system.name).join(host)
 }
 
-/// Runs one node here.
+/// Runs a single node in this process.
 fn run_single_node(arguments: &Arguments, system: &System, name: &str, layout: &Layout) -> Result<u8, CliError> {
     let names = layout.names();
     let Some(name) = names.iter().find(|candidate| candidate.as_ref() == name) else {
@@ -116,7 +117,7 @@ fn run_single_node(arguments: &Arguments, system: &System, name: &str, layout: &
     Ok(0)
 }
 
-/// What a node traces goes to standard error, a line each, with the node's name.
+/// Sends the node's tracing events to standard error, one per line, prefixed with the node's name.
 fn log_to_standard_error(name: &Arc<str>) {
     let subscriber = tracing_subscriber::fmt()
         .without_time()
@@ -128,7 +129,7 @@ fn log_to_standard_error(name: &Arc<str>) {
     subscriber.init();
 }
 
-/// Puts a node's name before each line.
+/// A writer that prefixes each line with a node's name and writes it to standard error.
 struct PrefixedStderr(Arc<str>);
 
 impl<'a> MakeWriter<'a> for PrefixedStderr {
@@ -140,7 +141,7 @@ impl<'a> MakeWriter<'a> for PrefixedStderr {
 }
 
 impl io::Write for PrefixedStderr {
-    /// A line comes in one piece.
+    /// The tracing subscriber passes one complete line to each call.
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         let prefixed_line = [self.0.as_bytes(), b" ", line].concat();
         io::stderr().lock().write_all(&prefixed_line)?;
@@ -152,7 +153,7 @@ impl io::Write for PrefixedStderr {
     }
 }
 
-/// Arguments of the guard.
+/// Arguments of the hidden `guard` subcommand.
 #[derive(clap::Args)]
 pub(super) struct GuardArguments {
     /// The program and its arguments
@@ -160,8 +161,8 @@ pub(super) struct GuardArguments {
     command: Vec<std::ffi::OsString>,
 }
 
-/// Runs a program, prints its process number, and ends it when standard input does: whoever started the guard may die of
-/// anything, and still leaves nothing behind.
+/// Runs a program, prints its PID, and kills it when standard input closes. The program therefore cannot outlive the
+/// process that started the guard, however that process dies.
 pub(super) fn guard(arguments: &GuardArguments) -> Result<u8, CliError> {
     let (program, args) = arguments.command.split_first().expect("the arguments are required");
     let program_error = |error: io::Error| CliError::internal(format!("{}: {error}", program.display()));
@@ -178,7 +179,7 @@ pub(super) fn guard(arguments: &GuardArguments) -> Result<u8, CliError> {
         }
         Ok(false)
     })?;
-    // It may have ended by itself.
+    // Ignore the error, because the program may have exited already.
     let _kill_result = child.kill();
     child.wait().map_err(program_error)?;
     Ok(if stop_requested { 0 } else { super::EXIT_HARNESS_FAILURE })

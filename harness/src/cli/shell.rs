@@ -1,4 +1,5 @@
-//! `netsplit completions` and `netsplit man`: what a shell and `man` want to know, made from the arguments' definition.
+//! `netsplit completions`, `netsplit man` and `netsplit schema`. The completions and the man page are generated from
+//! the clap definition.
 
 use std::io::{self, Write};
 
@@ -15,7 +16,7 @@ pub(super) struct Arguments {
     shell: Shell,
 }
 
-/// Prints the completions of a shell.
+/// Prints the completion script for a shell.
 pub(super) fn completions(arguments: &Arguments) -> Result<u8, CliError> {
     let mut script = Vec::new();
     clap_complete::generate(arguments.shell, &mut Program::command(), "netsplit", &mut script);
@@ -34,7 +35,7 @@ pub(super) fn schema() -> Result<u8, CliError> {
     print(include_bytes!("../../schema/netsplit.schema.json")).map_err(CliError::internal)
 }
 
-/// Writes to standard output; a reader that went away has what it wanted.
+/// Writes to standard output and returns exit code 0. A broken pipe is not an error.
 fn print(bytes: &[u8]) -> io::Result<u8> {
     match io::stdout().lock().write_all(bytes) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error),

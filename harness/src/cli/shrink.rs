@@ -1,4 +1,4 @@
-//! `netsplit shrink`: from a capsule that shows an anomaly to the smallest that still does.
+//! `netsplit shrink`: reduces a failing run to the smallest run that has the same anomaly.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -41,13 +41,13 @@ pub(super) struct Arguments {
     consent: ProgramConsent,
 }
 
-/// A duration, or a number of seconds.
+/// Parses a duration with a unit, or a plain number of seconds.
 fn parse_budget(text: &str) -> Result<Duration, String> {
     text.parse()
         .map_or_else(|_| real_duration::parse(text), |seconds| real_duration::validate(Duration::from_secs(seconds)))
 }
 
-/// The exit code is that of the verdict of the shrunk run, unless an interrupt ended the search.
+/// Returns the exit code of the shrunk run's verdict, or 130 if shrinking was interrupted.
 pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     interrupt::install_handlers("stopping and saving the smallest run found so far");
     let path = capsule::capsule_path(&run_path::resolve_preferring_shrunk(arguments.run.as_deref())?);
@@ -87,7 +87,7 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     let shrunk_run = ShrunkRun { original_size, shrunk, dir };
     output::emit_json("shrink", &shrunk_run.to_json());
     let ShrunkRun { shrunk, .. } = shrunk_run;
-    // Nobody is to take a search that was cut short for one that ended.
+    // An interrupted search must not look like a completed search.
     let is_complete = shrunk.is_minimal || !interrupt::stop_requested();
     Ok(if is_complete { shrunk.trial.results.overall.exit_code() } else { interrupt::INTERRUPTED })
 }
@@ -118,7 +118,7 @@ fn print_result(before: &Size, shrunk: &Shrunk, dir: &Path, budget: Duration) {
     print_info(&format!("replay  {}", Launcher::current().replay_command(&dir.join("capsule.json"))));
 }
 
-/// What went from what to what.
+/// Formats a table that compares the run's size before and after shrinking.
 fn size_table(before: &Size, after: &Size) -> Vec<String> {
     let format_seconds = |length: Duration| format!("{} s", length.as_secs_f64());
     let rows = [

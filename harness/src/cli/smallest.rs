@@ -1,4 +1,4 @@
-//! Shrinks the first run that shows each kind of failure, within a limit, before `netsplit run` reports it.
+//! Shrinks the first run with each kind of failure, within a budget, before `netsplit run` reports it.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -11,21 +11,22 @@ use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::shrink::{Options, Shrunk, Size, limits, shrink_within, work};
 
-/// The real time that shrinking may take in total for real programs. Simulated systems have a work limit for each failure instead.
+/// The total wall-clock time for shrinking failures of real programs. Simulated systems have a work limit for each
+/// failure instead.
 const REAL_PROGRAM_BUDGET: Duration = Duration::from_secs(30);
 
-/// A run that was cut down.
+/// A shrunk run and the location of its files.
 pub(super) struct ShrunkRun {
-    /// The size of the whole run.
+    /// The size of the original run.
     pub(super) original_size: Size,
-    /// What is left of it.
+    /// The result of shrinking.
     pub(super) shrunk: Shrunk,
-    /// Where its files are.
+    /// The directory that contains the shrunk run's files.
     pub(super) dir: PathBuf,
 }
 
-/// Cuts down the first run of each kind of finding, the worst kinds first. One that can't be cut down is left out: what it showed is as true
-/// as before.
+/// Shrinks the first run with each kind of finding, starting with the most severe. A run that cannot be shrunk is
+/// omitted from the result, but its finding is still valid.
 pub(super) fn shrink_each_finding<'r>(
     runs: impl Iterator<Item = &'r Trial>,
     redis_version: Option<&str>,
@@ -46,7 +47,7 @@ pub(super) fn shrink_each_finding<'r>(
         let Some(shrunk) = try_shrink(trial, &signature, deadline.saturating_duration_since(now())) else { continue };
         let anomaly_suffix = if shrunk_runs.is_empty() { String::new() } else { format!("-{}", signature.anomaly) };
         let dir = out.join(format!("{}{anomaly_suffix}-shrunk", capsule::run_dir_name(&shrunk.trial.case)));
-        // The latest run stays the whole one: scripts read its files.
+        // Leave `latest` pointing at the original run, because scripts read its files.
         let files = shrunk.trial.files(&dir, redis_version, None);
         files.and_then(|files| capsule::write(&dir, &files)).map_err(|error| write_error(&dir, &error))?;
         let original_size = Size::from_plan(&trial.case);
@@ -69,7 +70,7 @@ fn try_shrink(trial: &Trial, signature: &Signature, time_left: Duration) -> Opti
 }
 
 impl ShrunkRun {
-    /// As programs read it.
+    /// Returns the JSON summary of the shrunk run.
     pub(super) fn to_json(&self) -> Value {
         let ShrunkRun { original_size: before, shrunk, dir } = self;
         json!({

@@ -1,4 +1,5 @@
-//! The history that somebody names: a file, the folder of a run of netsplit, Jepsen or Maelstrom, or standard input.
+//! Locates and opens the history to check: a file, standard input, or a run directory from netsplit, Jepsen or
+//! Maelstrom.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, ErrorKind};
@@ -9,20 +10,21 @@ use netsplit_checker::{History, fitting};
 use super::CliError;
 use crate::capsule::resolve_latest;
 
-/// What a folder calls its history, the most exact first. A store of Jepsen's holds its newest run as `latest`.
+/// The paths at which a directory may contain its history, in order of preference. In a Jepsen store, `latest` is the
+/// newest run.
 const HISTORY_FILES: [&str; 5] =
     ["history.jsonl", "history.edn", "latest/history.jsonl", "latest/history.edn", "history.txt"];
 
-/// Stands for standard input.
+/// The path that means standard input.
 const STANDARD_INPUT: &str = "-";
 
-/// The file that is meant by `path`.
+/// Returns the history file inside `path` if there is one, or else `path` itself.
 pub(super) fn resolve_history_file(path: &Path) -> PathBuf {
     let history_file = HISTORY_FILES.iter().map(|name| resolve_latest(&path.join(name))).find(|file| file.is_file());
     history_file.unwrap_or_else(|| resolve_latest(path))
 }
 
-/// What a person reads for `path`.
+/// Formats `path` for messages. `-` is shown as "standard input".
 pub(super) fn display_path(path: &Path) -> String {
     if path == Path::new(STANDARD_INPUT) { "standard input".to_owned() } else { path.display().to_string() }
 }
@@ -45,7 +47,8 @@ pub(super) fn open(path: &Path) -> Result<Box<dyn BufRead>, CliError> {
     Ok(Box::new(BufReader::new(file)))
 }
 
-/// What the workloads of Maelstrom and the tests of Jepsen are histories of: the first word that a name holds counts.
+/// Maps keywords in Maelstrom workload names and Jepsen test names to models. The first entry whose keyword occurs in
+/// the name applies.
 const WORKLOAD_MODELS: [(&str, &str); 20] = [
     ("list-append", "list-append"),
     ("append", "list-append"),
@@ -69,8 +72,8 @@ const WORKLOAD_MODELS: [(&str, &str); 20] = [
     ("set", "set-full"),
 ];
 
-/// The model of a history for which none was named, and how it was found: by the name of its workload in a store
-/// (`store/NAME/TIME/history.edn`), or else by its operations.
+/// Infers the model of a history, and returns it with the reason for the choice. The workload name in a store path
+/// (`store/NAME/TIME/history.edn`) is tried first, and then the history's operations.
 pub(super) fn infer_model(path: &Path, history: &History) -> Option<(&'static str, String)> {
     let canonical_path = path.canonicalize().ok();
     let workload = canonical_path.as_deref().and_then(|path| path.parent()?.parent()?.file_name()?.to_str());

@@ -1,4 +1,4 @@
-//! The closing words of `run`: counts, and what was found, described by the smallest run that shows it.
+//! The summary at the end of `netsplit run`: verdict counts, and the findings, each illustrated by its shrunk run.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -19,25 +19,26 @@ use crate::plan::case::Case;
 use crate::report::Report;
 use crate::rerun_command::Launcher;
 
-/// What there is to say at the end.
+/// The results of a batch, for printing the final summary.
 pub(super) struct Summary<'a> {
-    /// The runs that came to their end.
+    /// The runs that finished.
     pub(super) finished: &'a [FinishedRun],
-    /// How many did not.
+    /// The number of seeds that could not run.
     pub(super) failures: usize,
-    /// Seeds that an interrupt left out.
+    /// The seeds that were skipped because of an interrupt.
     pub(super) skipped_seeds: &'a Range<u64>,
-    /// How many runs there were to be.
+    /// The number of runs that were requested.
     pub(super) total: u64,
-    /// What was found, cut down, the worst first.
+    /// The shrunk failures, most severe first.
     pub(super) shrunk_runs: &'a [ShrunkRun],
 }
 
 impl Summary<'_> {
-    /// Says it.
+    /// Prints the summary.
     pub(super) fn print(&self) {
         self.print_counts();
-        // The first of the worst.
+        // Show the first run with the most severe verdict. `max_by_key` returns the last maximum, so iterate in
+        // reverse.
         let Some(worst_run) = self.finished.iter().rev().max_by_key(|run| run.results.overall) else { return };
         for CheckerResult { checker, verdict } in &worst_run.results.verdicts {
             if let netsplit_checker::Verdict::Unknown(cause) = verdict {
@@ -95,7 +96,7 @@ impl Summary<'_> {
     }
 }
 
-/// What happened, why, and what cures it.
+/// Prints a shrunk failure with its symptom, cause and fix.
 fn print_failure(ShrunkRun { original_size: before, shrunk, .. }: &ShrunkRun) {
     let after = crate::shrink::Size::from_plan(&shrunk.trial.case);
     let change = after.describe_change_from(before).map(|change| format!(", shrunk {change}")).unwrap_or_default();
@@ -125,9 +126,9 @@ fn replay_command(case: &Case, dir: &Path) -> String {
     Launcher::current().replay_command(&dir.join("capsule.json"))
 }
 
-/// What to ask next.
+/// Suggests the commands to run next.
 fn print_next_steps(worst_run: &FinishedRun, smallest: Option<&ShrunkRun>) {
-    // These commands take the latest run where none is named, and what came of it.
+    // Without an argument, these commands use the latest run or its shrunk version.
     let is_default_dir = worst_run.dir.parent() == Some(Path::new(run_path::DEFAULT_RUNS_DIR));
     let is_latest = is_default_dir && capsule::point_latest(&worst_run.dir).is_ok();
     let dir = smallest.map_or(&worst_run.dir, |smallest| &smallest.dir);

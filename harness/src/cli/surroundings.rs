@@ -1,5 +1,5 @@
-//! What is other around the second of two runs of a plan: its time, its processor, its folder, the room on the disk, and a busy machine.
-//! None of it may change a run.
+//! Perturbs the host environment for the second run of a determinism check. The start time, CPU, temporary directory,
+//! free disk space and system load all differ, and none of them may affect the run.
 
 use std::fs;
 use std::io;
@@ -12,16 +12,17 @@ use std::time::{Duration, Instant};
 use netsplit_processes::kept_to_processor;
 use tempfile::TempDir;
 
-/// Programs see a difference of less than a second only by luck.
+/// The minimum delay between the starts of the two runs. Programs might not observe a difference of less than one
+/// second.
 const START_DELAY: Duration = Duration::from_millis(1100);
 
-/// What the disk has less room by.
+/// The size of the file that is written to reduce the free disk space.
 const FILLER_BYTES: usize = 32 << 20;
 
-/// What another thread works and rests in turns.
+/// How long the load thread spins, and then how long it sleeps, in each cycle.
 const LOAD_INTERVAL: Duration = Duration::from_millis(2);
 
-/// Other surroundings, until they are dropped.
+/// A guard that keeps the host environment perturbed until it is dropped.
 pub(super) struct PerturbedHost {
     temp_dir: TempDir,
     stop_flag: Arc<AtomicBool>,
@@ -29,7 +30,8 @@ pub(super) struct PerturbedHost {
 }
 
 impl PerturbedHost {
-    /// Waits until the time is another one than at `first_run_start`, when the first run began on the first processor.
+    /// Waits until enough time has passed since `first_run_start`, the start of the first run. Then uses up some disk
+    /// space and starts a load thread on the second CPU.
     pub(super) fn start_after(first_run_start: Instant) -> io::Result<PerturbedHost> {
         sleep(START_DELAY.saturating_sub(first_run_start.elapsed()));
         let temp_dir = tempfile::Builder::new().prefix("netsplit-second-run-of-determinism-check-").tempdir()?;
@@ -40,7 +42,7 @@ impl PerturbedHost {
         Ok(PerturbedHost { temp_dir, stop_flag, load_thread: Some(load_thread) })
     }
 
-    /// Where programs that are started here put their temporary files.
+    /// Returns the temporary directory for the second run's programs.
     pub(super) fn temp_dir(&self) -> &Path {
         self.temp_dir.path()
     }
@@ -50,13 +52,13 @@ impl Drop for PerturbedHost {
     fn drop(&mut self) {
         self.stop_flag.store(true, Ordering::Relaxed);
         if let Some(load_thread) = self.load_thread.take() {
-            // It has no way to panic that matters now.
+            // A panic in the load thread does not affect the result, so ignore it.
             let _ = load_thread.join();
         }
     }
 }
 
-/// Works and rests in turns, until it is over.
+/// Alternates between spinning and sleeping until `stop_flag` is set.
 #[expect(clippy::disallowed_methods, reason = "this thread runs no simulation")]
 fn generate_load(stop_flag: &AtomicBool) {
     while !stop_flag.load(Ordering::Relaxed) {

@@ -1,4 +1,5 @@
-//! Wrong arguments, reported as every other error is: in one line that says what is wrong and where to read more.
+//! Prints help and argument errors. Like every other error, an argument error is a single line that states the problem
+//! and points to more information.
 
 use std::process::ExitCode;
 
@@ -10,7 +11,8 @@ use textwrap::{Options, WordSplitter, fill};
 use super::EXIT_USAGE;
 use super::output::{DEFAULT_COLUMNS, print, terminal_width, warn};
 
-/// What clap has to say in place of a command: the help that was asked for, or that the arguments are wrong.
+/// Handles a clap parse result that is not a command: prints the requested help or a usage error, and returns the exit
+/// code.
 pub(super) fn report_parse_error(error: &clap::Error, command: &Command) -> ExitCode {
     if !error.use_stderr() {
         let help = error.render();
@@ -27,10 +29,10 @@ pub(super) fn report_parse_error(error: &clap::Error, command: &Command) -> Exit
     ExitCode::from(EXIT_USAGE)
 }
 
-/// The least room that the last column of a line is given.
+/// The minimum width of the description column in the help.
 const MIN_DESCRIPTION_WIDTH: usize = 30;
 
-/// Help as wide as a terminal: clap writes every description as one line, however long.
+/// Wraps help text to the terminal width. clap writes each description on a single line, however long it is.
 fn wrap_help(help: &str, columns: usize) -> String {
     let columns = columns.clamp(2 * MIN_DESCRIPTION_WIDTH, 110);
     let line = |line: &str| {
@@ -41,7 +43,8 @@ fn wrap_help(help: &str, columns: usize) -> String {
     help.trim_end().lines().map(line).collect::<Vec<_>>().join("\n")
 }
 
-/// Where what a line says of its first words begins, if there is room for it; else a little behind the line's own beginning.
+/// Returns the indent for a help line's continuation lines. This is the start of the description column if enough width
+/// remains, or else the line's own indent plus four.
 fn hanging_indent(line: &str, columns: usize) -> usize {
     let line_indent = line.len() - line.trim_start().len();
     let Some(gap) = line[line_indent..].find("  ") else { return line_indent };
@@ -50,7 +53,7 @@ fn hanging_indent(line: &str, columns: usize) -> usize {
     if column + MIN_DESCRIPTION_WIDTH <= columns { column } else { line_indent + 4 }
 }
 
-/// The line, for `args` that `command` does not take.
+/// Formats the one-line error for the arguments that `command` rejected.
 fn format_usage_error(error: &clap::Error, command: &Command, args: impl Iterator<Item = String>) -> String {
     let (mut subcommand_path, mut current_command) = (String::new(), command);
     for arg in args {
@@ -115,7 +118,7 @@ fn closest<'a>(input: &str, spellings: impl Iterator<Item = (&'a str, &'a str)>)
     candidates.min().map(|(_, name)| name)
 }
 
-/// What clap says is wrong, without the paragraphs on how the command is used.
+/// Reduces clap's error text to one line, without the usage paragraphs.
 fn summarize_clap_error(text: &str) -> String {
     let paragraphs = text.trim_start_matches("error: ").split("\n\n");
     let error_paragraphs =
@@ -131,7 +134,7 @@ mod tests {
 
     use crate::cli::Arguments;
 
-    /// What is said of wrong arguments.
+    /// Returns the error message for an invalid command line.
     fn error_message(args: &str) -> String {
         let args = || format!("netsplit {args}").split(' ').map(str::to_owned).collect::<Vec<_>>();
         let command = Arguments::command();

@@ -1,4 +1,4 @@
-//! `netsplit view`: the folder of results in a browser.
+//! `netsplit view`: serves a results directory for viewing in a browser.
 
 use std::path::PathBuf;
 
@@ -16,7 +16,7 @@ pub(super) struct Arguments {
     port: u16,
 }
 
-/// Serves until it is interrupted.
+/// Serves the directory until the process is interrupted.
 pub(super) fn view(arguments: &Arguments) -> Result<u8, CliError> {
     let dir = &arguments.folder;
     if !dir.is_dir() {

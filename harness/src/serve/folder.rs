@@ -1,8 +1,8 @@
-//! A folder as a node's disk: files that are appended to, and durable only when they were synced.
+//! A node disk that is backed by a real directory. Files are append-only, and data is durable only after a sync.
 //!
-//! What `fsync` promises is a promise of the operating system and of the drive; a folder makes every call that asks for it:
-//! the file after appending, and the folder after a file was made or renamed (Pillai et al., "All File Systems Are Not
-//! Created Equal", OSDI 2014).
+//! The guarantees of `fsync` depend on the operating system and the drive. This module makes every call that durability
+//! requires: it syncs the file after appending, and syncs the directory after creating or renaming a file (Pillai et
+//! al., "All File Systems Are Not Created Equal", OSDI 2014).
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -16,10 +16,10 @@ use futures::FutureExt;
 use futures::future::{BoxFuture, ready};
 use netsplit_systems::disk::{DiskError, Medium};
 
-/// The name of the file that shows that a process uses the folder.
+/// The name of the lock file that marks the directory as in use.
 const LOCK_FILE: &str = "lock";
 
-/// A folder that no other process uses as long as this exists.
+/// A directory that serves as a node's disk. It is locked against other processes until this value is dropped.
 #[derive(Debug)]
 pub struct DirectoryDisk {
     path: PathBuf,
@@ -32,12 +32,12 @@ pub struct DirectoryDisk {
 struct AppendFile {
     file: File,
     length_bytes: u64,
-    /// Whether the folder is known to name it after a power loss.
+    /// Whether the file's directory entry has been synced, so that it survives a power loss.
     entry_synced: bool,
 }
 
 impl DirectoryDisk {
-    /// Opens a folder, which is made if it does not exist. An `Err` if another process has it open.
+    /// Opens and locks a directory, creating it if necessary. Fails if another process holds the lock.
     pub fn open(path: &Path) -> io::Result<DirectoryDisk> {
         fs::create_dir_all(path)?;
         let lock = File::options().create(true).append(true).open(path.join(LOCK_FILE))?;
@@ -55,11 +55,11 @@ impl DirectoryDisk {
     }
 
     fn sync_dir(&self) -> io::Result<()> {
-        // Windows opens no folders, and needs no such sync.
+        // Windows cannot open a directory as a file, and does not need this sync.
         if cfg!(unix) { File::open(&self.path)?.sync_all() } else { Ok(()) }
     }
 
-    /// Blocks for as long as the disk takes.
+    /// Syncs a file, and its directory entry if necessary. Blocks until the disk completes the sync.
     fn sync_blocking(&self, name: &str) -> Result<(), DiskError> {
         let mut files = self.open_files();
         let Some(open_file) = files.get_mut(name) else { return Ok(()) };
@@ -79,7 +79,8 @@ impl DirectoryDisk {
 }
 
 impl Medium for DirectoryDisk {
-    /// What could be written in part only is taken back: behind a torn record nothing could be found again.
+    /// Appends to a file. A partial write is rolled back, because a torn record would make all later records
+    /// unreadable.
     fn append(&self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
         let mut files = self.open_files();
         if !files.contains_key(name) {

@@ -1,5 +1,5 @@
-//! Where the hosts of a cluster are: every node has two ports of the loopback interface, one for its clients and one for its
-//! peers. Whoever knows the first port and the number of nodes knows them all.
+//! Assigns addresses to a cluster's hosts. Each node has two loopback ports, one for clients and one for peers. The
+//! first port and the number of nodes determine all of the ports.
 
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::sync::Arc;
@@ -9,35 +9,35 @@ pub use crate::compat::in_serve_layout::*;
 use netsplit_systems::net::AddressBook;
 use netsplit_systems::node::{HTTP_PORT, PEER_PORT, REDIS, REDIS_PORT};
 
-/// A node's port for its peers is its port for its clients plus this; more nodes than that would run into one another.
+/// The offset from a node's client port to its peer port. With more nodes than this, the two port ranges would overlap.
 const PEER_PORT_OFFSET: u16 = 100;
 
-/// The most nodes of a cluster.
+/// The maximum number of nodes in a cluster.
 pub const MAX_NODES: u16 = PEER_PORT_OFFSET;
 
-/// How often free ports are looked for.
+/// The maximum number of attempts to find a range of free ports.
 const MAX_ATTEMPTS: usize = 100;
 
-/// Why there is no place for a cluster.
+/// An error from assigning ports to a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LayoutError {
-    /// The number of nodes.
+    /// The number of nodes is out of range.
     #[error("--nodes must be between 1 and {MAX_NODES}, not {0}")]
     Nodes(u16),
-    /// The last port would be beyond 65,535.
+    /// The highest port would exceed 65535.
     #[error("{nodes} nodes starting at port {first_port} would need ports above 65535; choose a lower --port")]
     Ports {
-        /// How many nodes.
+        /// The number of nodes.
         nodes: u16,
-        /// The port of the first.
+        /// The client port of the first node.
         first_port: u16,
     },
-    /// Somebody listens there.
+    /// A port could not be bound, usually because it is in use.
     #[error("cannot listen on port {port}: {reason}; choose another --port, or use --port 0 to pick free ports")]
     Taken {
-        /// Where.
+        /// The port that could not be bound.
         port: u16,
-        /// What the system says.
+        /// The operating system's error message.
         reason: String,
     },
 }
@@ -51,7 +51,7 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// `nodes` nodes whose clients find them at `first_port` and the ports behind it.
+    /// Creates a layout of `nodes` nodes with consecutive client ports that start at `first_port`.
     pub fn new(nodes: u16, first_port: u16) -> Result<Layout, LayoutError> {
         if !(1..=MAX_NODES).contains(&nodes) {
             return Err(LayoutError::Nodes(nodes));
@@ -62,7 +62,7 @@ impl Layout {
         Ok(Layout { nodes, first_port, redis: None })
     }
 
-    /// The same at ports that are free now.
+    /// Creates a layout on ports that are currently free.
     pub fn on_free_ports(nodes: u16) -> Result<Layout, LayoutError> {
         let mut last_error = LayoutError::Nodes(nodes);
         for _ in 0..MAX_ATTEMPTS {
@@ -78,13 +78,13 @@ impl Layout {
         Err(last_error)
     }
 
-    /// The same nodes, standing on the Redis at this address.
+    /// Sets the address of the Redis server that the nodes use.
     #[must_use]
     pub fn with_redis(self, redis: Option<SocketAddr>) -> Layout {
         Layout { redis, ..self }
     }
 
-    /// An `Err` names a port that somebody listens on.
+    /// Checks that every port can be bound. The error names the first port that is unavailable.
     pub fn check_ports_free(&self) -> Result<(), LayoutError> {
         for port in self.names().iter().flat_map(|name| [self.client_addr(name), self.peer_addr(name)]) {
             TcpListener::bind(port)
@@ -93,22 +93,22 @@ impl Layout {
         Ok(())
     }
 
-    /// `n1`, `n2`, …
+    /// Returns the node names: `n1`, `n2` and so on.
     pub fn names(&self) -> Vec<Arc<str>> {
         (1..=self.nodes).map(|number| format!("n{number}").into()).collect()
     }
 
-    /// The first port.
+    /// Returns the client port of the first node.
     pub fn first_port(&self) -> u16 {
         self.first_port
     }
 
-    /// The Redis.
+    /// Returns the address of the Redis server, if there is one.
     pub fn redis(&self) -> Option<SocketAddr> {
         self.redis
     }
 
-    /// Where clients find a node of this cluster.
+    /// Returns the address on which a node accepts client connections.
     pub fn client_addr(&self, node: &str) -> SocketAddr {
         loopback(self.first_port + node_index(node))
     }
@@ -117,7 +117,7 @@ impl Layout {
         loopback(self.first_port + PEER_PORT_OFFSET + node_index(node))
     }
 
-    /// The addresses, as a node's network wants them.
+    /// Returns the map from host names and ports to real addresses, which a node's network layer needs.
     pub fn address_book(&self) -> AddressBook {
         let mut book = AddressBook::new();
         for name in self.names() {
@@ -138,7 +138,7 @@ fn loopback(port: u16) -> SocketAddr {
     (Ipv4Addr::LOCALHOST, port).into()
 }
 
-/// A port that nobody listens on now.
+/// Returns a loopback port that is currently unused.
 pub(crate) fn free_port() -> std::io::Result<u16> {
     Ok(TcpListener::bind(loopback(0))?.local_addr()?.port())
 }

@@ -1,15 +1,16 @@
-//! A cluster on the real sockets of this machine: the very node code of the simulation, with a real clock and with folders as
-//! disks.
+//! Runs a cluster on real local sockets. The nodes run the same code as in the simulation, but with a real clock and
+//! with directories as disks.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`layout`] | which host is at which address |
-//! | [`folder`] | a folder as a node's disk |
-//! | [`node`] | one node, in this process |
-//! | [`redis`] | the Redis that a system stands on: somebody else's, or one of its own |
-//! | `requests` | what can be tried on a cluster |
+//! | [`layout`] | Assigns an address to each host. |
+//! | [`folder`] | Uses a directory as a node's disk. |
+//! | [`node`] | Runs one node in this process. |
+//! | [`redis`] | Probes or configures the Redis server that a system uses. |
+//! | `requests` | Lists example requests to try on a cluster. |
 //!
-//! Every node is a process of its own, so that killing one is what it is anywhere else; [`crate::cli`] starts them.
+//! Each node runs in its own process, so that it can be killed like any real server. [`crate::cli`] starts the
+//! processes.
 
 pub mod folder;
 pub mod layout;

@@ -1,4 +1,5 @@
-//! One node, in this process: as in a simulation, but for its network, its clock, its dice and its disk, which are real.
+//! Runs one node in this process, with a real network, clock and disk, and with an RNG that is seeded by the operating
+//! system.
 
 use std::future::Future;
 use std::hash::{BuildHasher, Hasher};
@@ -23,26 +24,27 @@ use super::requests;
 pub use crate::compat::in_serve_node::*;
 use crate::simulate::panics;
 
-/// Why a node ended, or never began.
+/// The reason that a node stopped or failed to start.
 #[derive(Debug, thiserror::Error)]
 pub enum NodeError {
-    /// Its folder.
+    /// The node's data directory could not be opened.
     #[error("{}: {source}", folder.display())]
     Folder {
-        /// Where.
+        /// The path of the directory.
         folder: PathBuf,
-        /// What is wrong with it.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
-    /// The system gives no threads or sockets.
+    /// The async runtime could not be created.
     #[error("cannot start the async runtime: {0}")]
     Runtime(std::io::Error),
-    /// The node itself gave up.
+    /// The node's main task returned, or one of its tasks panicked.
     #[error("{0}")]
     Node(String),
 }
 
-/// Runs the node `name` of a cluster until `stop`, with its files in `dir`. A panic in any of its tasks ends it.
+/// Runs the node `name` until `stop` completes, and stores its files in `dir`. A panic in any of the node's tasks stops
+/// the node.
 pub fn run(
     system: &System,
     name: &Arc<str>,
@@ -69,7 +71,7 @@ pub fn run(
         tokio::select! {
             biased;
             () = stop => Ok(()),
-            // A node that goes on without one of its tasks would be neither dead nor right.
+            // Stop after any panic. A node that lost one of its tasks would keep running but behave incorrectly.
             () = panics::wait_for_panic() => Ok(()),
             result = (system.start)(node) => {
                 Err(NodeError::Node(result.err().map_or_else(|| "the node's main task returned".to_owned(), |error| error.to_string())))
@@ -81,7 +83,7 @@ pub fn run(
     })
 }
 
-/// A number that nobody knows before: the standard library seeds its hash maps from the operating system.
+/// Returns an unpredictable number. The standard library seeds `RandomState` from the operating system.
 fn entropy() -> u64 {
     std::hash::RandomState::new().build_hasher().finish()
 }

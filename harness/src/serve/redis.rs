@@ -1,4 +1,5 @@
-//! The Redis that a cluster stands on: one that somebody names, or a private `redis-server` on a port of its own.
+//! Supports the Redis server that a cluster uses, which is either an external server or a private `redis-server` on its
+//! own port.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -11,31 +12,32 @@ pub use crate::compat::in_serve_redis::*;
 use netsplit_systems::system::Fsync;
 use redis::{Client, ConnectionAddr, IntoConnectionInfo, RedisResult};
 
-/// How long a Redis may take to say that it is there.
+/// The timeout for connecting to a Redis server and for each of its responses.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Why a Redis can't be used.
+/// The reason that a Redis server cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum RedisSetupError {
-    /// The url.
+    /// The URL is invalid or unsupported.
     #[error("unsupported Redis URL `{url}`: {reason}; use redis://HOST:PORT")]
     Url {
-        /// As it was given.
+        /// The URL as the user specified it.
         url: String,
-        /// What is wrong with it.
+        /// The reason that the URL was rejected.
         reason: String,
     },
-    /// It is not there, or is no Redis.
+    /// The server is unreachable or is not a Redis server.
     #[error("cannot connect to Redis at {url}: {reason}")]
     Silent {
-        /// As it was given.
+        /// The URL of the server.
         url: String,
-        /// What came in its place.
+        /// The connection or protocol error.
         reason: String,
     },
 }
 
-/// The address that a url of the form `redis://HOST:PORT` names. Nodes send no password and use database 0.
+/// Resolves a URL of the form `redis://HOST:PORT`. Credentials and databases other than 0 are rejected, because the
+/// nodes do not support them.
 pub fn resolve_url(url: &str) -> Result<SocketAddr, RedisSetupError> {
     let url_error = |reason: &str| RedisSetupError::Url { url: url.to_owned(), reason: reason.to_owned() };
     let info = url.into_connection_info().map_err(|error| url_error(&error.to_string()))?;
@@ -51,15 +53,15 @@ pub fn resolve_url(url: &str) -> Result<SocketAddr, RedisSetupError> {
     addresses.next().ok_or_else(|| url_error("the host name does not resolve"))
 }
 
-/// Asks the Redis whether it is there; returns what it does not do that a system with `required_fsync` relies on, if it
-/// tells.
+/// Checks that the Redis server responds. Returns a warning if the server reports persistence settings that are weaker
+/// than `required_fsync`.
 pub fn probe(address: SocketAddr, required_fsync: Fsync) -> Result<Option<String>, RedisSetupError> {
     let url = format!("redis://{address}");
     let query_config = || -> RedisResult<Option<BTreeMap<String, String>>> {
         let mut connection = Client::open(url.as_str())?.get_connection_with_timeout(PROBE_TIMEOUT)?;
         connection.set_read_timeout(Some(PROBE_TIMEOUT))?;
         redis::cmd("PING").query::<String>(&mut connection)?;
-        // Some that are run by others don't tell.
+        // Some managed Redis services disable `CONFIG`, so ignore an error.
         Ok(redis::cmd("CONFIG").arg("GET").arg("append*").query(&mut connection).ok())
     };
     let response =
@@ -84,7 +86,7 @@ pub fn probe(address: SocketAddr, required_fsync: Fsync) -> Result<Option<String
     Ok((!is_durable).then(warning))
 }
 
-/// The arguments of a private `redis-server` with its files in `dir`.
+/// Returns the command-line arguments for a private `redis-server` that stores its files in `dir`.
 pub fn server_args(port: u16, dir: &Path, fsync: Fsync) -> Vec<OsString> {
     let port = port.to_string();
     let mut arguments: Vec<OsString> =
@@ -95,7 +97,7 @@ pub fn server_args(port: u16, dir: &Path, fsync: Fsync) -> Vec<OsString> {
     arguments
 }
 
-/// As Redis's own setting says it.
+/// Returns the value of Redis's `appendfsync` setting for `fsync`.
 pub fn appendfsync_value(fsync: Fsync) -> &'static str {
     match fsync {
         Fsync::Always | Fsync::AlwaysLeavingOpen => "always",

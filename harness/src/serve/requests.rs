@@ -1,10 +1,10 @@
-//! Requests to try on a cluster: they work as they stand, for what the system offers.
+//! Example requests for the operations that a system supports, ready to paste into a shell.
 
 use netsplit_systems::system::{Offer, System};
 
 use super::layout::Layout;
 
-/// `curl` lines, to be tried one after the other.
+/// Returns `curl` commands that are meant to be run in order. The commands rotate through the nodes.
 pub(crate) fn example_requests(system: &System, layout: &Layout) -> Vec<String> {
     let names = layout.names();
     let mut urls = names.iter().map(|name| format!("http://{}", layout.client_addr(name))).cycle();
@@ -16,14 +16,14 @@ pub(crate) fn example_requests(system: &System, layout: &Layout) -> Vec<String> 
     lines
 }
 
-/// What a browser is shown that opens the address of a node.
+/// Returns the text that a browser shows when it opens a node's address.
 pub(super) fn landing_page(system: &System, name: &str, layout: &Layout) -> String {
     let requests = example_requests(system, layout).join("\n");
     format!("This is node {name} of `netsplit serve {}`. Try these requests from a shell:\n\n{requests}\n", system.name)
 }
 
-/// What can be asked of whoever offers it, in an order that makes sense. (How to ask for what a user's own system offers, only
-/// the user knows.)
+/// Example requests for each built-in operation, in a meaningful order. There are no examples for the custom operations
+/// of a user's own system.
 const EXAMPLE_REQUESTS: &[(Offer, &[&str])] = &[
     (Offer::Links, &["curl -i -d url=https://example.com URL/", "curl -i URL/UNCc6Q"]),
     (Offer::Retarget, &["curl -i -X PUT -d url=https://keathley.io URL/UNCc6Q"]),

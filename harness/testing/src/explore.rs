@@ -1,13 +1,15 @@
-//! Exploring seeds from a `#[test]`: what is found is shrunk, stored, and reported with the commands that do it again.
+//! Runs a range of seeds from a `#[test]`. A failing run is shrunk, saved and reported with the commands that reproduce
+//! it.
 //!
-//! | variable | what it does |
+//! | Environment variable | Effect |
 //! |---|---|
-//! | `NETSPLIT_SEED` | explores this seed, or this range (`3..9`), in place of the test's, and replays no kept capsule |
-//! | `NETSPLIT_SEEDS` | explores so many seeds from the first on |
-//! | `NETSPLIT_REPLAY` | runs this capsule in place of any seed, and says if it differs |
+//! | `NETSPLIT_SEED` | Runs this seed or range (`3..9`) instead of the test's seeds, and skips the regression tests. |
+//! | `NETSPLIT_SEEDS` | Runs this many seeds, starting at the first seed. |
+//! | `NETSPLIT_REPLAY` | Replays this capsule instead of running any seed, and fails if the trace differs. |
 //!
-//! Before any seed, the bugs that the crate keeps in `netsplit-regressions/` for the same system and workload are looked for
-//! again, as [`regressions`] has it: `netsplit replay FOUND --keep netsplit-regressions/NAME.json` puts one there.
+//! Before running any seed, the test replays the crate's regression tests for the same system and workload (see
+//! [`regressions`]). They are stored in `netsplit-regressions/`. To add one, run `netsplit replay FOUND --keep
+//! netsplit-regressions/NAME.json`.
 
 use std::fmt;
 use std::ops::Range;
@@ -178,7 +180,8 @@ impl Exploration {
         result
     }
 
-    /// The first kept bug of this system and workload that shows again. What else there is to say of a capsule is printed.
+    /// Replays the regression tests for this system and workload, and returns the first that fails. Prints the notes
+    /// and warnings of the other tests.
     #[track_caller]
     fn run_regression_tests(&self) -> Option<TestFailure> {
         let files = regressions::list_capsules(&self.regressions_dir);
@@ -209,7 +212,7 @@ impl Exploration {
         None
     }
 
-    /// Runs a capsule again; what it shows is stored as it is.
+    /// Replays a capsule. A failure is saved without shrinking.
     #[track_caller]
     fn replay(&self, path: &std::path::Path) -> ExplorationResult {
         let read_result = Capsule::read(path, &self.registry);
@@ -227,7 +230,7 @@ impl Exploration {
         result
     }
 
-    /// Shrinks and stores a finding.
+    /// Shrinks a failing run and saves it.
     fn shrink_and_store(&self, trial: Trial, signature: Option<Signature>) -> TestFailure {
         let Some(signature) = signature else { return self.store(trial, None, None) };
         let hint = hint(&trial.recording.history);
@@ -236,7 +239,7 @@ impl Exploration {
         let original_size = Size::from_plan(&trial.case);
         let failure = match shrink_within(trial.clone(), &signature, &options, max_work) {
             Ok(shrunk) => self.store(shrunk.trial, Some(signature), Some((original_size, shrunk.is_minimal))),
-            // What was found is as true as before; only its smallest run is not known.
+            // The failure is still real even though shrinking failed, so save the original run.
             Err(error) => {
                 TestFailure { shrink_error: Some(error.to_string()), ..self.store(trial, Some(signature), None) }
             }
@@ -246,7 +249,8 @@ impl Exploration {
 
     fn store(&self, trial: Trial, signature: Option<Signature>, shrunk: Option<(Size, bool)>) -> TestFailure {
         let suffix = if shrunk.is_some() { "-shrunk" } else { "" };
-        // Several tests may find other things with one seed.
+        // Include the anomaly in the directory name, because several tests may find different anomalies with the same
+        // seed.
         let anomaly = signature.as_ref().map_or_else(String::new, |signature| format!("-{}", signature.anomaly));
         let anomaly: String = anomaly.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
         let dir = self.out_dir.join(format!("{}{anomaly}{suffix}", capsule::run_dir_name(&trial.case)));
@@ -279,31 +283,32 @@ fn core_count() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
 
-/// The folder of the crate that is tested, as Cargo says.
+/// Returns the directory of the crate under test, from `CARGO_MANIFEST_DIR`.
 fn crate_dir() -> PathBuf {
     std::env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from).unwrap_or_default()
 }
 
-/// Cargo's target folder, which it marks as a cache, and in which the program of a test is.
+/// Returns Cargo's target directory, which is the nearest ancestor of the test executable that contains `CACHEDIR.TAG`.
 fn target_dir() -> PathBuf {
     let program = std::env::current_exe().unwrap_or_default();
     let tagged_dir = program.ancestors().find(|dir| dir.join("CACHEDIR.TAG").is_file());
     tagged_dir.map_or_else(|| "target".into(), PathBuf::from)
 }
 
-/// What an exploration showed.
+/// The result of running a test's seeds.
 #[derive(Clone, Debug, Default)]
 pub struct ExplorationResult {
-    /// Runs that kept every promise, and could have broken it.
+    /// The number of runs that passed and were capable of detecting a violation.
     pub valid: u64,
-    /// Why the first run that tested nothing did not, if one did.
+    /// The reason why the first vacuous run tested nothing, if any run was vacuous.
     pub empty: Option<String>,
-    /// The first run that broke a promise, or that nobody could decide about.
+    /// The first run that violated a guarantee, failed to recover or could not be decided.
     pub found: Option<TestFailure>,
 }
 
 impl ExplorationResult {
-    /// Counts a run; whether it was the one that was looked for.
+    /// Records the result of a run, and calls `save_failure` to save it if it failed. Returns `true` if a failure has
+    /// been found.
     fn record_run(&mut self, trial: Trial, save_failure: impl FnOnce(Trial, Option<Signature>) -> TestFailure) -> bool {
         match trial.results.overall {
             Overall::Valid => self.valid += 1,
@@ -320,35 +325,35 @@ impl ExplorationResult {
     }
 }
 
-/// A finding, shrunk and stored.
+/// A failing run that has been shrunk, if possible, and saved to disk.
 #[derive(Clone, Debug)]
 pub struct TestFailure {
-    /// The smallest run that was found to show it.
+    /// The smallest known run that reproduces the failure.
     pub trial: Trial,
-    /// What it is.
+    /// The signature of the failure.
     pub signature: Signature,
-    /// Where its report, its history and its `capsule.json` are.
+    /// The directory that contains the report, the history and `capsule.json`.
     pub folder: PathBuf,
-    /// How large the plan was before, and whether nothing more can be left out; `None` if it was not shrunk.
+    /// The size of the plan before shrinking, and whether the result is minimal. `None` if the run was not shrunk.
     shrunk: Option<(Size, bool)>,
-    /// What to look at first, if the test may be wrong.
+    /// A troubleshooting hint, if the test setup may be wrong.
     hint: Option<&'static str>,
-    /// Why there is no smaller run.
+    /// The error message, if shrinking failed.
     shrink_error: Option<String>,
-    /// What is said of the kept capsule that it was found with, if it was.
+    /// The regression test's message, if a regression test found the failure.
     regression_message: Option<String>,
-    /// The test that found it.
+    /// The test that found the failure.
     caller: Launcher,
 }
 
 impl TestFailure {
-    /// What contradicts the promise, if a checker found it.
+    /// Returns the evidence of the violation, if a checker reported it.
     pub fn evidence(&self) -> Option<&Evidence> {
         self.trial.results.evidence_of(&self.signature)
     }
 }
 
-/// What was found, in words, and how to see it again.
+/// Describes the failure and lists the commands that reproduce it.
 impl fmt::Display for TestFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut text = String::new();

@@ -25,7 +25,7 @@ pub use explore::test;
 pub use netsplit_checker as checker;
 pub use netsplit_core::registry;
 pub use netsplit_nemesis as nemesis;
-// A failing test stores a report.
+// This dependency is needed because a failing test stores a report.
 use netsplit_report as _;
 pub use netsplit_runtime as runtime;
 pub use netsplit_runtime::drop_in;

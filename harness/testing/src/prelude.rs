@@ -1,4 +1,4 @@
-//! What a system of one's own names: `use netsplit::prelude::*`.
+//! The items commonly needed to define your own system. Import them with `use netsplit::prelude::*`.
 
 #[doc(hidden)]
 pub use crate::compat::in_prelude::*;

@@ -1,10 +1,12 @@
-//! A bug over several nights: it is found, accepted for a while, mended, and found when it comes back.
+//! Tests the life cycle of a known issue across nightly campaigns: the bug is found, accepted temporarily, fixed, and
+//! reported again when it returns.
 
 use std::path::Path;
 
 use crate::program;
 
-/// A night's campaign of a cache that is stale, or of the same system without the bug.
+/// Runs a short campaign against `system` and asserts that it exits with `code`. Returns the output followed by the
+/// contents of `summary.md`.
 fn run_campaign(dir: &Path, system: &str, code: i32) -> String {
     let arguments =
         ["campaign", "--workloads", "register", "--nemeses", "none", "--seeds", "0..3", "--time-limit", "3s"];
@@ -14,6 +16,7 @@ fn run_campaign(dir: &Path, system: &str, code: i32) -> String {
     output + &std::fs::read_to_string(dir.join("night/summary.md")).expect("every campaign leaves a summary")
 }
 
+/// Writes a known-issues file that accepts the stale-read finding until the date `until`.
 fn write_known_issue(dir: &Path, until: &str) {
     let finding = format!(
         "[[finding]]\nsignature = \"redis-stale-cache/linearizable/stale-read\"\nreason = \"the cache goes next month\"\nuntil = {until}\n"

@@ -1,5 +1,5 @@
-//! The examples in Elixir and Erlang on the real BEAM, and the systems that were made after OTP beside their originals: both get the same
-//! faults and the same operations at the same times.
+//! Runs the Elixir and Erlang examples on the real BEAM, and compares the simulated systems that are modeled on OTP
+//! with their originals. Both receive the same faults and the same operations at the same times.
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
 use std::path::Path;
@@ -22,7 +22,7 @@ use Request::{Read, Write};
 
 const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/elixir");
 
-/// A copy of an example, compiled as its page says.
+/// Copies an example to a temporary directory and compiles it as its documentation describes.
 fn build_example(example: &str) -> TempDir {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let compile_command = if example == "otp" {
@@ -42,7 +42,8 @@ fn load_registry(dir: &TempDir, file: &str) -> Registry {
     Registry::builtin().with_cluster(&cluster)
 }
 
-/// The report of a stage under `schism.toml`, which has to end with this code.
+/// Runs the example config `<stage>.toml` with the fault schedule `schism.toml`, asserts that the run exits with
+/// `code`, and returns the Markdown report.
 #[track_caller]
 fn run_and_read_report(dir: &TempDir, stage: &str, code: i32) -> String {
     let flags =
@@ -56,7 +57,8 @@ fn run_and_read_report(dir: &TempDir, stage: &str, code: i32) -> String {
 
 #[test]
 fn partition_loses_pings_without_retries_and_the_report_decodes_them() {
-    // One ping leaves n1 as the cut begins, and another behind it. Both are sent again after the heal, to sockets that are closed.
+    // The first ping leaves n1 as the partition starts, and the second ping is sent during the partition. Both are
+    // retransmitted after the partition heals, but the receiving sockets are closed by then.
     let (dir, ping) = (
         build_example("ping_pong"),
         Scenario("schism.toml", &[(5980, "n1", Write("k1", 1)), (6300, "n1", Write("k1", 1))]),
@@ -81,9 +83,10 @@ fn partitioned_cache_misses_links_unless_it_falls_back_to_redis() {
     run_and_read_report(&dir, "cache-fixed", 0);
 }
 
+/// A client request that is independent of the workload.
 #[derive(Clone, Copy)]
 enum Request {
-    /// Gives a key, a name or a group this number.
+    /// Associates the number with a key, a name or a group.
     Write(&'static str, u32),
     Read(&'static str),
 }
@@ -103,19 +106,21 @@ impl Request {
     }
 }
 
-/// A schedule of the examples, and when which node is asked what, in milliseconds.
+/// The file name of an example fault schedule, and the client requests as `(time in milliseconds, node, request)`.
 struct Scenario(&'static str, &'static [(u64, &'static str, Request)]);
 
 impl Scenario {
+    /// Runs the scenario on the real BEAM with the config file `file`, and returns the outcomes.
     fn run_on_beam(&self, dir: &TempDir, file: &str, workload: &str) -> String {
         self.run_outcomes(&load_registry(dir, file), file.trim_end_matches(".toml"), workload)
     }
 
+    /// Runs the scenario on a built-in simulated system, and returns the outcomes.
     fn run_builtin(&self, system: &str, workload: &str) -> String {
         self.run_outcomes(&Registry::builtin(), system, workload)
     }
 
-    /// A word for each operation.
+    /// Runs the scenario and returns the outcome of each operation as formatted by `word`, separated by spaces.
     fn run_outcomes(&self, registry: &Registry, system: &str, workload: &str) -> String {
         let recording = simulate::run(&self.build_case(registry, system, workload)).expect("the engine is available");
         recording
@@ -159,7 +164,8 @@ impl Scenario {
     }
 }
 
-/// `ok` for a write, the digits of what was read or `-` for nothing, and `error`.
+/// Formats the outcome of an operation. The result is `ok` for a write, the digits of the value for a read, `-` for an
+/// empty read, and `error` if the operation did not succeed.
 fn format_outcome(operation: &Operation<'_>) -> String {
     let Outcome::Ok(value) = operation.outcome() else { return "error".into() };
     let digits: String = value.to_string().chars().filter(char::is_ascii_digit).collect();
@@ -170,7 +176,8 @@ fn format_outcome(operation: &Operation<'_>) -> String {
     }
 }
 
-/// Each side of a cut writes, and is asked for what the other has written: during the cut, and long after it.
+/// Each side of a partition writes a key. Each side then reads the other side's key, both during the partition and long
+/// after it heals.
 const WRITES_ON_BOTH_SIDES: Scenario = Scenario(
     "schism.toml",
     &[
@@ -190,7 +197,7 @@ fn both_partition_sides_accept_writes_unless_a_majority_is_required_and_mnesia_s
         ["mnesia.toml", "mnesia-majority.toml"].map(|file| WRITES_ON_BOTH_SIDES.run_on_beam(&otp, file, "registers"));
     let builtin_outcomes =
         ["tables", "tables-majority"].map(|system| WRITES_ON_BOTH_SIDES.run_builtin(system, "claim"));
-    // Ours have an operator, who restarts n1 with the tables of the others.
+    // The built-in systems simulate an operator who restarts n1 with the tables of the other nodes.
     assert_eq!(
         [beam_outcomes, builtin_outcomes],
         [["ok ok - - - -", "error ok - - - -"], ["ok ok - - 2 -", "error ok - - 2 -"]]
@@ -207,7 +214,7 @@ fn tables_match_mnesia_durability_only_with_sync_log() {
         ["ok 1"; 2]
     );
     assert_eq!(power_loss.run_builtin("tables-no-sync", "claim"), "ok -");
-    // Mnesia's log has not even reached the operating system.
+    // Mnesia loses the write even in a process crash, because its log has not reached the operating system yet.
     assert_eq!(
         [crash.run_on_beam(&otp, "mnesia.toml", "registers"), crash.run_builtin("tables-no-sync", "claim")],
         ["ok -", "ok 1"]

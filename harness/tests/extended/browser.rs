@@ -1,4 +1,5 @@
-//! The pages in a real browser, where one is installed: what a person clicks does what it says.
+//! Tests the interactive controls of the HTML pages in a real browser. The tests are skipped if Chromium is not
+//! installed.
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;
@@ -7,7 +8,7 @@ use std::process::{Child, Stdio};
 use crate::chromium::Chromium;
 use crate::program::{netsplit, run_expecting_exit};
 
-/// A run of the planted bug, and its report.
+/// Runs the buggy variant `redis-stale-cache` and returns its HTML report.
 fn generate_report(out_dir: &Path) -> String {
     let arguments =
         ["--system=redis-stale-cache", "--workload=register", "--nemesis", "none", "--seed", "3", "--time-limit", "3s"];
@@ -20,7 +21,8 @@ fn file_url(path: &Path) -> String {
     format!("file://{}", path.display())
 }
 
-/// Whether the middle of what a selector finds is inside the window, and inside what scrolls it.
+/// Returns whether the center of the element that matches `selector` is inside both the window and its scroll
+/// container.
 fn is_in_view(browser: &mut Chromium, selector: &str) -> bool {
     browser.eval_bool(&format!(
         "(() => {{ const found = document.querySelector({selector:?});
@@ -38,7 +40,7 @@ fn clicking_an_operation_in_the_explanation_scrolls_the_timeline_to_it() {
     generate_report(out_dir.path());
     browser.open(&file_url(&out_dir.path().join("redis-stale-cache-register-none-3/report.html")));
     browser.click("summary > #steps");
-    // as large as it gets, so that it has somewhere to move
+    // Zoom in fully so that the timeline has room to scroll.
     for _ in 0..6 {
         browser.click("section[aria-labelledby=witness] button[aria-label='Zoom in']");
     }
@@ -82,7 +84,7 @@ fn reader_can_reorder_operations_and_step_through_events() {
     let contradiction_js = "document.querySelector('.against').textContent";
     let initial_contradiction = browser.eval(contradiction_js);
     let count = browser.eval("document.querySelectorAll('.orders li[data-place]').length").as_u64().expect("a number");
-    // the read that no order explains goes to the front, step by step
+    // Move the read that no ordering can explain to the front, one position at a time.
     for position in (2..=count).rev() {
         browser.click(&format!(".orders li:nth-child({position}) button[aria-label^=Earlier]"));
     }
@@ -120,13 +122,13 @@ fn content_security_policy_blocks_and_logs_an_injected_script() {
     );
 }
 
-/// A small comparison, with its index.
+/// Writes a small comparison matrix and its index to `out_dir`.
 fn generate_matrix(out_dir: &Path) {
     let arguments = ["--quick", "--seeds", "1", "--systems", "redis,redis-stale-cache", "--nemeses", "none,partition"];
     run_expecting_exit(0, netsplit().arg("matrix").args(arguments).arg("--out").arg(out_dir));
 }
 
-/// The texts of the rows that are seen, of the column at `column_index`.
+/// Returns the text of column `column_index` for each visible table row.
 fn visible_column(browser: &mut Chromium, column_index: usize) -> Vec<String> {
     let texts = browser.eval(&format!(
         "[...document.querySelectorAll('table.sortable tbody tr')].filter(row => row.offsetParent).map(row => row.cells[{column_index}].textContent)"
@@ -164,7 +166,7 @@ fn the_comparison_sorts_and_filters() {
     assert_eq!(browser.console_errors, Vec::<String>::new());
 }
 
-/// `netsplit view` of a folder.
+/// A running `netsplit view` server for a directory. The server is killed on drop.
 struct ViewServer {
     process: Child,
     address: String,
@@ -176,7 +178,7 @@ impl ViewServer {
         command.args(["view", "--port", "0"]).arg(dir).stdout(Stdio::piped());
         let mut process = command.spawn().expect("the program starts");
         let mut output = BufReader::new(process.stdout.take().expect("the output is piped"));
-        // From here on, a failed assertion also stops the server.
+        // Create the guard now, so that a later panic also stops the server.
         let mut view = ViewServer { process, address: String::new() };
         let mut line = String::new();
         output.read_line(&mut line).expect("the server prints its address");
@@ -221,7 +223,7 @@ fn index_sorts_filters_and_links_to_a_report_with_and_without_scripts() {
     browser.wait_for("Page.loadEventFired");
     assert!(visible_column(&mut browser, 0).is_empty(), "the form does nothing without scripts");
     assert_eq!(browser.console_errors, Vec::<String>::new());
-    // the same index as a file
+    // The index also works when it is opened as a local file.
     browser.set_scripts_disabled(false);
     browser.open(&file_url(&out_dir.path().join("runs/index.html")));
     browser.type_text("input[name=search]", "redis");

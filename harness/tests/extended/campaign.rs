@@ -1,16 +1,17 @@
-//! The planted bugs and the comparison, as a person runs them.
+//! End-to-end tests of `netsplit zoo`, which runs the buggy variants, and `netsplit matrix`, which compares systems.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::program;
 
-/// What a command says that must end with `code`.
+/// Runs netsplit with `--out` set to `out_dir`, asserts that it exits with `code`, and returns its output.
 fn run_netsplit(arguments: &[&str], out_dir: &Path, code: i32) -> String {
     program::run_expecting_exit(code, program::netsplit().args(arguments).arg("--out").arg(out_dir)).combined_output()
 }
 
-/// Every file below a folder, by its name; the folder's own name, which replay commands hold, is left out.
+/// Returns the contents of every file under `dir`, keyed by relative path. Replay commands contain the path of the
+/// directory, so that path is replaced with `OUT`.
 fn read_tree(dir: &Path) -> BTreeMap<String, String> {
     let mut files = BTreeMap::new();
     let mut pending_paths = vec![dir.to_path_buf()];

@@ -3,7 +3,7 @@
 use netsplit_campaign::canary::{Canary, DEFAULT_RUNS, case, is_canary_anomaly};
 use netsplit_core::pipeline::Trial;
 
-/// Fails if detection is switched off, anywhere between the fault and the verdict.
+/// Fails if bug detection is broken at any stage between fault injection and the verdict.
 #[test]
 fn canary_is_detected_at_the_expected_rate() {
     let jobs = std::thread::available_parallelism().map_or(1, usize::from) as u64;

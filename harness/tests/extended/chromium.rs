@@ -1,4 +1,5 @@
-//! A headless Chromium, driven as a person would: over its debugging pipe (the protocol of its developer tools), with real clicks.
+//! Drives a headless Chromium with real mouse clicks, using the Chrome DevTools Protocol over the remote debugging
+//! pipe.
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, ChildStdin, Command, Stdio};
@@ -7,7 +8,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-/// How long the browser may take for anything.
+/// The maximum time to wait for a message from the browser.
 const TIMEOUT: Duration = Duration::from_mins(1);
 
 const CHROMIUM_FLAGS: [&str; 9] = [
@@ -22,14 +23,14 @@ const CHROMIUM_FLAGS: [&str; 9] = [
     "--window-size=1100,800",
 ];
 
-/// A browser with one page.
+/// A headless browser with a single page. The browser is killed on drop.
 pub(crate) struct Chromium {
     process: Child,
     input: ChildStdin,
     messages: Receiver<Value>,
     last_id: u64,
     session: String,
-    /// What the page's console complained about.
+    /// The errors and uncaught exceptions that were logged to the page's console.
     pub(crate) console_errors: Vec<String>,
     _profile: tempfile::TempDir,
 }
@@ -39,7 +40,7 @@ impl Chromium {
     pub(crate) fn start() -> Chromium {
         Command::new("chromium").arg("--version").output().expect("this test needs `apt-get install chromium`");
         let profile = tempfile::tempdir().expect("the profile directory can be created");
-        // the pipe is its file descriptors 3 and 4
+        // Chromium expects the debugging pipe on file descriptors 3 and 4.
         let mut process = Command::new("sh")
             .args(["-c", "exec chromium \"$@\" 3<&0 4>&1 </dev/null >/dev/null", "sh"])
             .args(CHROMIUM_FLAGS)
@@ -65,19 +66,19 @@ impl Chromium {
         for domain in ["Page", "Runtime", "Log"] {
             self.send_request(&format!("{domain}.enable"), &json!({}));
         }
-        // no test waits for a smooth movement
+        // Disable animations so that tests do not have to wait for smooth scrolling.
         let reduced_motion = json!({ "features": [{ "name": "prefers-reduced-motion", "value": "reduce" }] });
         self.send_request("Emulation.setEmulatedMedia", &reduced_motion);
     }
 
-    /// Opens an address and waits until it is there.
+    /// Navigates to `url` and waits for the page to load.
     pub(crate) fn open(&mut self, url: &str) {
         let response = self.send_request("Page.navigate", &json!({ "url": url }));
         assert!(response.get("errorText").is_none(), "{url}: {response}");
         self.wait_for("Page.loadEventFired");
     }
 
-    /// The value of an expression in the page.
+    /// Evaluates a JavaScript expression in the page and returns its value.
     pub(crate) fn eval(&mut self, expression: &str) -> Value {
         let params = json!({ "expression": expression, "returnByValue": true, "awaitPromise": true });
         let response = self.send_request("Runtime.evaluate", &params);
@@ -85,12 +86,12 @@ impl Chromium {
         response["result"]["value"].clone()
     }
 
-    /// Whether an expression is true in the page.
+    /// Returns whether a JavaScript expression evaluates to `true` in the page.
     pub(crate) fn eval_bool(&mut self, expression: &str) -> bool {
         self.eval(expression) == Value::Bool(true)
     }
 
-    /// Clicks with the mouse on what a selector finds first, which must be seen there.
+    /// Clicks the first element that matches `selector`. Panics if the element is hidden or covered.
     pub(crate) fn click(&mut self, selector: &str) {
         let hit_test = self.eval(&format!(
             "(() => {{ const found = document.querySelector({selector:?});
@@ -108,23 +109,23 @@ impl Chromium {
         }
     }
 
-    /// Types into what a selector finds first.
+    /// Types `text` into the first element that matches `selector`.
     pub(crate) fn type_text(&mut self, selector: &str, text: &str) {
         self.click(selector);
         self.send_request("Input.insertText", &json!({ "text": text }));
     }
 
-    /// Whether the page's own scripts run from the next page on.
+    /// Disables or enables the page's scripts, starting with the next page load.
     pub(crate) fn set_scripts_disabled(&mut self, disabled: bool) {
         self.send_request("Emulation.setScriptExecutionDisabled", &json!({ "value": disabled }));
     }
 
-    /// Waits until an event came after the last answer.
+    /// Blocks until `event` arrives. Events that arrived before the most recent response do not count.
     pub(crate) fn wait_for(&mut self, event: &str) {
         while self.recv_message()["method"] != event {}
     }
 
-    /// Asks for something and returns the answer; what happens meanwhile is noted.
+    /// Sends a DevTools request and returns its result. Console errors that arrive in the meantime are recorded.
     pub(crate) fn send_request(&mut self, method: &str, params: &Value) -> Value {
         self.last_id += 1;
         let mut message = json!({ "id": self.last_id, "method": method, "params": params });
@@ -143,6 +144,7 @@ impl Chromium {
         }
     }
 
+    /// Returns the next message from the browser, and records the message if it reports an error.
     fn recv_message(&mut self) -> Value {
         let message = self.messages.recv_timeout(TIMEOUT).expect("the browser responds in time");
         let is_error = match message["method"].as_str() {
@@ -165,7 +167,7 @@ impl Drop for Chromium {
     }
 }
 
-/// Its messages, each of which ends with a zero.
+/// Spawns a thread that parses the browser's NUL-terminated JSON messages and sends them to the returned channel.
 fn spawn_message_reader(mut output: impl BufRead + Send + 'static) -> Receiver<Value> {
     let (sender, receiver) = channel();
     std::thread::spawn(move || {

@@ -1,6 +1,8 @@
-//! Claims are tested: what a system claims under a family of faults holds, and a weakened variant is caught, by the anomaly
-//! that it is known for. Both follow the registry; `NETSPLIT_CLAIM_SEEDS` says how many seeds (3 if it is not set), and
-//! `NETSPLIT_CLAIM_SYSTEMS` of which systems (all if it is not set), as in `redis,raft`.
+//! Tests that each system meets its claimed guarantees under each fault family, and that each buggy variant is caught
+//! with its expected anomaly. Both tests cover the systems in the registry.
+//!
+//! `NETSPLIT_CLAIM_SEEDS` sets the number of seeds (default: 3). `NETSPLIT_CLAIM_SYSTEMS` selects the systems, for
+//! example `redis,raft` (default: all).
 
 use std::time::Duration;
 
@@ -15,7 +17,8 @@ use netsplit_systems::system::System;
 
 use crate::generate_builtin_case;
 
-/// Systems whose messages all go over TCP, and the faults that it hides from them: no run of these tests anything.
+/// The systems that communicate only over TCP, and the fault families that TCP hides from them. Runs of these
+/// combinations would test nothing.
 const HIDDEN_BY_TCP: (&[&str], &[&str]) = (&["redis"], &["duplication", "reordering"]);
 
 #[test]
@@ -37,7 +40,8 @@ fn every_claimed_guarantee_holds() {
     check_in_parallel(&pairs, |(system, family)| check_claim(system, family));
 }
 
-/// The rarest bug shows once in about fifty runs; the others are found at once, and cost no more.
+/// The minimum seed budget for each bug. The rarest bug appears in about one of 50 runs. The search stops at the first
+/// detection, so a large budget costs nothing for the other bugs.
 const SEEDS_PER_BUG: u64 = 100;
 
 #[test]
@@ -61,8 +65,8 @@ fn every_buggy_variant_is_caught_with_its_expected_anomaly() {
     });
 }
 
-/// Runs the workloads that `system` serves in turn, one a seed. A run that its faults missed counts for nothing, so at
-/// least one must not be empty.
+/// Checks the claim of `system` under `nemesis`, cycling through the supported workloads with one workload per seed. A
+/// run in which no fault had an effect proves nothing, so at least one run must be valid rather than vacuous.
 fn check_claim(system: &System, nemesis: &str) -> Result<(), String> {
     let registry = Registry::builtin();
     let workloads = default_mix::workloads(&registry, system);
@@ -109,14 +113,15 @@ fn selected_systems() -> Option<String> {
     std::env::var("NETSPLIT_CLAIM_SYSTEMS").ok()
 }
 
-/// Long enough for several faults; the final reads of `set` take as long as its links are many.
+/// The duration of each run, which is long enough for several faults. A longer run would add more links, and the final
+/// reads of `set` take time proportional to the number of links.
 const TIME_LIMIT: Duration = Duration::from_secs(15);
 
 fn repro_command(system: &str, workload: &str, nemesis: &str, seed: &str) -> String {
     format!("netsplit run --system {system} --workload {workload} --nemesis {nemesis} --time-limit 15s --seed {seed}")
 }
 
-/// Does `work` for every item, one thread a core; all that is wrong is reported together.
+/// Calls `work` on every item, using one thread per core. Panics with all of the errors if any call fails.
 fn check_in_parallel<T: Sync>(items: &[T], work: impl Fn(&T) -> Result<(), String> + Sync) {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let run_shard = |core: usize| {

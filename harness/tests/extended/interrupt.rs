@@ -1,4 +1,5 @@
-//! A batch that can't go on, because of Ctrl-C or a full disk: finished runs stay whole, and it is said what is missing.
+//! Tests batches that are stopped by Ctrl-C or a full disk. Completed runs must remain intact, and the output must list
+//! the skipped runs.
 #![cfg(unix)]
 
 use std::fs;
@@ -10,8 +11,10 @@ use netsplit::sweep::planted_bugs::bugs::BUGS;
 
 use crate::program::{NETSPLIT_BINARY, netsplit};
 
-/// Every folder of a run holds what a valid one of many keeps, and the first all files; nothing half-written is left. Returns how many
-/// there are. Beside them are the index and the link to the latest.
+/// Asserts that `out_dir` contains no partially written run, and returns the number of run directories.
+///
+/// The first run must have all of its files. Later runs must have only the files that a batch keeps for a valid run.
+/// The index and the `latest` link are not counted.
 fn count_complete_runs(out_dir: &Path) -> usize {
     let mut runs = 0;
     for entry in fs::read_dir(out_dir).expect("the directory exists") {
@@ -46,7 +49,7 @@ fn interrupt_keeps_completed_runs_and_lists_skipped_seeds() {
         .spawn()
         .expect("the program starts");
     let mut lines = BufReader::new(batch.stdout.take().expect("the output is piped")).lines();
-    // What is run, and a line for each of three runs.
+    // Wait for the header line and for one line from each of three runs.
     for _ in 0..4 {
         lines.next().expect("more seeds are run").expect("it is text");
     }
@@ -71,7 +74,8 @@ fn interrupted_zoo_keeps_the_rows_of_completed_bugs() {
         .stderr(Stdio::piped())
         .spawn()
         .expect("the program starts");
-    // A bug is printed just before its row is written: when the second is printed, the first has its row.
+    // Each bug is printed just before its row is written. Once the second bug is printed, the first bug's row must
+    // exist.
     let mut lines = BufReader::new(zoo.stdout.take().expect("the output is piped")).lines();
     for _ in 0..2 {
         lines.next().expect("more bugs are looked for").expect("it is text");
@@ -89,7 +93,8 @@ fn interrupted_zoo_keeps_the_rows_of_completed_bugs() {
 #[test]
 fn full_disk_stops_the_batch_without_partial_files() {
     let out_dir = tempfile::tempdir().expect("a temporary directory can be created");
-    // Files of at most 8 blocks, and a write beyond it that fails in place of a signal: a disk without room.
+    // Simulate a full disk. Files are limited to 8 blocks, and SIGXFSZ is ignored so that a write past the limit
+    // returns an error.
     let script =
         "trap '' XFSZ; ulimit -f 8; exec \"$0\" run --seed 0..1000 --time-limit 5s --nemesis none --out \"$1\"";
     let mut batch = Command::new("sh");

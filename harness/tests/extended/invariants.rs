@@ -13,7 +13,7 @@ use netsplit_core::registry::Registry;
 const CHECKERS: [&str; 5] =
     ["election-safety", "state-machine-safety", "leader-completeness", "agreement", "stable-storage"];
 
-/// What promises a few runs of `system` break.
+/// Returns the invariant anomalies found in a few runs of `system`.
 fn violations(system: &str, workload: &str, nemesis: &str) -> Vec<String> {
     violations_with_registry(&Registry::builtin(), system, workload, nemesis)
 }
@@ -41,7 +41,8 @@ fn detects_two_leaders_only_when_votes_are_forgotten() {
     assert_eq!(violations("leader", "job", "crash"), Vec::<String>::new());
 }
 
-/// The link shortener on Redis, whose nodes take every life for their first, and elect themselves.
+/// The Redis-backed link shortener, modified so that nodes reuse incarnation number 1 after every restart and elect
+/// themselves.
 const FORGETFUL: System = System {
     name: "forgetful",
     start: |node| {

@@ -1,4 +1,5 @@
-//! A kept bug outlives the changes of its service: as long as it is there it is found, and once it is mended nobody is alarmed.
+//! Tests that a regression test stays accurate as the service changes. The regression test must fail while the bug
+//! exists, and must pass once the bug is fixed.
 
 mod service;
 
@@ -24,14 +25,15 @@ fn exploration(system: &'static System, dir: &Path) -> Exploration {
     exploration.time_limit(Duration::from_secs(5)).out(dir.join("found")).regressions(dir.join("netsplit-regressions"))
 }
 
-/// The bug of a service, found and shrunk as somebody's `cargo test` does it.
+/// Finds and shrinks the bug in the unmodified service, as a user's `cargo test` would.
 fn find_bug(services: &'static ServiceVersions, dir: &Path) -> TestFailure {
     let finding = exploration(&services[0].1, dir).seeds(0..20).explore().found.expect("a read is stale");
     assert_eq!(finding.signature.to_string(), "kv-service/linearizable/stale-read");
     finding
 }
 
-/// Runs what was found on a system, and keeps that, as `netsplit replay FOUND --keep FILE` does.
+/// Reruns the failing plan on `system` and saves it as a regression test, like `netsplit replay FOUND --keep FILE`.
+/// Returns the path of the saved file.
 fn save_regression(finding: &TestFailure, system: &'static System, dir: &Path, name: &str) -> PathBuf {
     let (capsule_path, file) = (finding.folder.join("capsule.json"), dir.join("netsplit-regressions").join(name));
     let (capsule, case) = Capsule::read(&capsule_path, &registry_for(system)).expect("the capsule is readable");
@@ -45,7 +47,8 @@ fn replay_on_each(file: &Path, services: &'static ServiceVersions) -> Vec<(Chang
     services.iter().map(|(change, system)| (*change, replay(system))).collect()
 }
 
-/// Ten changes with the bug, and ten without it.
+/// Asserts that the regression test fails after each of ten changes to the buggy service, and passes after the same ten
+/// changes to the fixed service.
 fn assert_fails_only_with_bug(services: &'static ServiceVersions) {
     let dir = tempfile::tempdir().expect("a temporary directory");
     let finding = find_bug(services, dir.path());
@@ -94,7 +97,8 @@ fn regression_test_is_inconclusive_if_the_bug_state_is_not_reached() {
     );
 }
 
-/// What netsplit 0.1.0 kept is a plan with the bytes of its run on the mended system, and does not say for which bug.
+/// A regression test saved by netsplit 0.1.0 contains a plan and the digest of its run on the fixed system. The file
+/// does not record which bug it tests for.
 #[test]
 fn legacy_capsule_without_a_bug_signature_fails_on_any_violation() {
     let dir = tempfile::tempdir().unwrap();

@@ -1,4 +1,5 @@
-//! The lessons in a real browser: a reader moves the time, answers, and makes a choice, and what is shown is what the runs did.
+//! Tests the interactive lessons in a real browser. The tests move the time slider, answer a question and make a
+//! choice, and then check that the page matches the recorded runs.
 
 use std::path::Path;
 use std::time::Duration;
@@ -12,14 +13,15 @@ use netsplit::systems::node::monitor::states::StateChange;
 use crate::chromium::Chromium;
 use crate::program::{netsplit, run_expecting_exit};
 
-/// The run of a lesson, done again from the file that the lesson names.
+/// Replays the run called `name` from the lesson's capsule.
 fn replay_lesson_run(out_dir: &Path, name: &str) -> Trial {
     let file = out_dir.join(format!("lessons/runs/{name}.json"));
     let (_, case) = Capsule::read(&file, &Registry::builtin()).expect("the lesson's capsule is readable");
     Trial::run(case).expect("the run needs no installed programs")
 }
 
-/// What the last read was answered: `soup` for `https://example.com/soup`.
+/// Returns the last path segment of the URL that the last successful read returned, such as `soup` for
+/// `https://example.com/soup`.
 fn last_read_value(trial: &Trial) -> String {
     let is_successful_read = |event: &&netsplit::checker::Event| event.kind == Kind::Ok && &*event.f == "read";
     let last_read = trial.recording.history.events.iter().rfind(is_successful_read).expect("a read succeeded");
@@ -30,7 +32,7 @@ fn last_path_segment(url: &str) -> String {
     url.rsplit('/').next().unwrap_or_default().to_owned()
 }
 
-/// What a node has at a time, by its own word.
+/// Returns the value of the `lunch` link that `node` reported storing at time `time`.
 fn stored_value(trial: &Trial, node: &str, time: Duration) -> Option<String> {
     let node_states = trial.recording.states.iter().filter(|state| &*state.node == node && state.at <= time);
     let mut values = node_states.filter_map(|state| match &state.says {
@@ -57,7 +59,7 @@ fn lesson_matches_its_runs_after_moving_the_slider_and_making_a_choice() {
     browser.click("ol.course li:nth-child(2) a");
     browser.wait_for("Page.loadEventFired");
 
-    // the question, answered in the picture
+    // Advance to the question, and answer it by clicking a node in the diagram.
     for _ in 0..4 {
         browser.click("#player .next");
     }
@@ -69,7 +71,7 @@ fn lesson_matches_its_runs_after_moving_the_slider_and_making_a_choice() {
     browser.click("#player [data-host=n1]");
     assert!(browser.eval_bool("document.querySelector('.reply').textContent.startsWith('Correct.')"));
 
-    // the middle of the slider is some time in the run
+    // Clicking the middle of the slider jumps to some time within the run.
     browser.click("#player input[type=range]");
     let time = browser.eval("parseFloat(document.querySelector('#player output').textContent)").as_f64().unwrap();
     for node in ["n1", "n2", "n3"] {
@@ -78,7 +80,7 @@ fn lesson_matches_its_runs_after_moving_the_slider_and_making_a_choice() {
         assert_eq!(displayed_value(&mut browser, node), expected, "{node} at {time} s");
     }
 
-    // a choice is another run, with another end
+    // Each choice selects a different run with a different outcome.
     let final_values = [last_read_value(&original_run), last_read_value(&sooner_run)];
     assert_ne!(final_values[0], final_values[1]);
     for (run_index, expected_value) in final_values.iter().enumerate() {

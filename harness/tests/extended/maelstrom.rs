@@ -1,4 +1,4 @@
-//! `netsplit maelstrom test`: what its users type, and what they do next.
+//! End-to-end tests of `netsplit maelstrom test`, and of replaying and shrinking its runs.
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 

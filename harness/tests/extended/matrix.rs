@@ -1,4 +1,4 @@
-//! `netsplit matrix`, as a person and as CI run it.
+//! Tests `netsplit matrix` from the command line, including the `--check` mode that CI uses.
 
 use std::path::Path;
 
@@ -7,6 +7,7 @@ use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 const SMALL_MATRIX_ARGS: [&str; 7] =
     ["matrix", "--quick", "--seeds=1", "--systems=redis-stale-cache,redis", "--nemeses=none", "--jobs=2", "--out"];
 
+/// Runs a small matrix into `out`, and returns the exit code and the output.
 fn run_matrix(out: &Path, flags: &[&str]) -> (i32, String) {
     let result = run_to_completion(netsplit().args(SMALL_MATRIX_ARGS).arg(out).args(flags));
     (result.code, result.combined_output())
@@ -44,7 +45,7 @@ fn check_accepts_generated_files_and_rejects_modified_files() {
     std::fs::write(out.join(counterexample).join("report.html"), "in other words").unwrap();
     assert_eq!(run_matrix(out, &["--retell"]).0, 0);
     assert_eq!(run_matrix(out, &["--check"]).0, 0, "the gallery is rendered again as it was");
-    // Not scoped: the scope is the one that matrix.md tells.
+    // Without flags that select systems or nemeses, the check uses the scope recorded in matrix.md.
     run_expecting_exit(0, netsplit().args(["matrix", "--check", "--out"]).arg(out));
     let (code, stdout) = run_matrix(out, &["--check", "--systems=quorum"]);
     assert!(code == 1 && stdout.contains("quorum under none is missing"), "{stdout}");

@@ -1,4 +1,4 @@
-//! `netsplit campaign` and `netsplit merge`, as a person runs them.
+//! Tests `netsplit campaign` and `netsplit merge` from the command line.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -11,7 +11,8 @@ use netsplit::sweep::campaign::outcome::Outcome;
 use crate::program::{self, run_expecting_exit, run_to_completion};
 use crate::schema::validation_errors;
 
-/// Small runs, few of the canary: what is tested is the campaign. It says its folder by one name, wherever it is.
+/// Arguments for small runs and few canary runs, since these tests cover only the campaign logic. The output directory
+/// is a fixed relative path, so the campaign prints the same path in any working directory.
 const SMALL_CAMPAIGN_ARGS: &[&str] = &[
     "--time-limit",
     "4s",
@@ -29,10 +30,11 @@ const SMALL_CAMPAIGN_ARGS: &[&str] = &[
     "c",
 ];
 
-/// Every file that is read was written by the program a moment before.
+/// The `expect` message for reading a file that netsplit has just written.
 const WRITTEN_BY_CAMPAIGN: &str = "the campaign wrote this file";
 
-/// The results of a campaign fit the schema that is published for them.
+/// Asserts that the campaign's `results.json` matches the published schema, and that the schema rejects a corrupted
+/// copy.
 fn assert_results_match_schema(dir: &Path) {
     let schema = include_str!("../../schema/campaign-results.json");
     let results = fs::read_to_string(dir.join("results.json")).expect(WRITTEN_BY_CAMPAIGN);
@@ -44,11 +46,12 @@ fn assert_results_match_schema(dir: &Path) {
     assert_eq!(validation_errors(&results, &schema).len(), 2, "the schema rejects invalid documents");
 }
 
-/// What a command says in the folder `work_dir`, that must end with `code`.
+/// Runs netsplit in the directory `work_dir`, asserts that the exit code is `code`, and returns the output.
 fn run_netsplit(work_dir: &Path, arguments: &[&str], code: i32) -> String {
     run_expecting_exit(code, netsplit_command(work_dir).args(arguments)).combined_output()
 }
 
+/// Returns a netsplit command that runs in the directory `work_dir`, with CI environment variables removed.
 fn netsplit_command(work_dir: &Path) -> Command {
     let mut command = program::netsplit();
     for variable in ["GITHUB_ACTIONS", "GITHUB_STEP_SUMMARY", "CI_NODE_INDEX", "CI_NODE_TOTAL", "JOB_COMPLETION_INDEX"]
@@ -68,7 +71,7 @@ fn read_outcome(campaign_dir: &Path) -> Outcome {
         .expect(WRITTEN_BY_CAMPAIGN)
 }
 
-/// Every file below a folder, by its name.
+/// Returns the contents of every file under a directory, keyed by relative path.
 fn read_all_files(dir: &Path) -> BTreeMap<String, Vec<u8>> {
     let mut files = BTreeMap::new();
     let mut pending_paths = vec![dir.to_path_buf()];
@@ -152,7 +155,8 @@ fn merged_shards_are_byte_identical_to_an_unsharded_campaign() {
     assert!(output.contains("missing shards: 2/2") && output.contains("missing runs: "), "{output}");
     let output = run_netsplit(sharded_dir.path(), &["merge", "shard-1", "shard-1", "--out", "twice"], 64);
     assert!(output.contains("was given twice"), "{output}");
-    // What an earlier version left is merged like today's; a later one may draw other plans.
+    // Shards from an older version can be merged. Shards from a newer version are rejected, because that version may
+    // generate different plans.
     for (version, code) in [("0.1.0", 1), ("99.0.0", 64)] {
         for shard in ["shard-1", "shard-2"] {
             let path = sharded_dir.path().join(shard).join("campaign.json");
@@ -174,7 +178,7 @@ fn resumed_campaign_writes_identical_files() {
     run_campaign(work_dir.path(), &scenario_args, 1);
     let campaign_dir = work_dir.path().join("c");
     let original_files = read_all_files(&campaign_dir);
-    // As a machine that lost power leaves it: half a line, and nothing after it.
+    // Simulate a power loss by truncating the file in the middle of a line.
     let runs = fs::read(campaign_dir.join("runs.jsonl")).unwrap();
     fs::write(campaign_dir.join("runs.jsonl"), &runs[..runs.len() * 2 / 3]).unwrap();
     fs::remove_file(campaign_dir.join("results.json")).unwrap();
@@ -228,7 +232,8 @@ fn writes_ci_annotations_step_summary_and_junit_report() {
     );
 }
 
-/// A `gh` that answers a search by the text of issues, or by their titles, with what is in a file, and notes what it is asked.
+/// A fake `gh` script. It logs its arguments, and responds to issue searches with the contents of by-text.json (body
+/// search) or by-title.json (title search).
 #[cfg(unix)]
 const FAKE_GH_SCRIPT: &str = "#!/bin/sh
 echo \"$*\" >>asked
@@ -272,7 +277,7 @@ fn finding_keeps_a_single_issue_even_if_the_issue_is_renamed() {
         .expect("the issue has a title");
     assert!(sync_issues("[]", &issue_json(title, "as 0.1.0 wrote it")).contains("already open:"));
     assert!(sync_issues("[]", &issue_json("netsplit: another", "")).contains("opened:"));
-    // Tonight the service has no such bug: its issue is closed.
+    // The next campaign no longer finds the bug, so netsplit closes the issue.
     let results = fs::read_to_string(work_dir.path().join("m/results.json")).expect(WRITTEN_BY_CAMPAIGN);
     let (capsule, fixed_system) = (
         format!(

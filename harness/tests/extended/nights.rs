@@ -1,4 +1,5 @@
-//! Campaigns night after night in one place: nothing that was found is lost, and what ends before its time leaves what it knows.
+//! Tests successive campaigns in the same directory. Earlier findings must be preserved, and an interrupted campaign
+//! must leave partial results.
 
 use std::fs;
 use std::path::Path;
@@ -9,7 +10,7 @@ use netsplit::sweep::campaign::outcome::Outcome;
 
 use crate::program::{self, run_expecting_exit};
 
-/// Small runs, few of the canary.
+/// Arguments for small runs and few canary runs.
 const SMALL_CAMPAIGN_ARGS: [&str; 14] = [
     "--workloads",
     "register",
@@ -27,7 +28,7 @@ const SMALL_CAMPAIGN_ARGS: [&str; 14] = [
     "8",
 ];
 
-/// A campaign in the folder `work_dir`.
+/// Returns a campaign command that runs in the directory `work_dir`, with CI environment variables removed.
 fn campaign_command(work_dir: &Path, arguments: &[&str]) -> Command {
     let mut command = program::netsplit();
     for variable in ["GITHUB_ACTIONS", "GITHUB_STEP_SUMMARY", "CI_NODE_INDEX", "CI_NODE_TOTAL", "JOB_COMPLETION_INDEX"]
@@ -38,7 +39,7 @@ fn campaign_command(work_dir: &Path, arguments: &[&str]) -> Command {
     command
 }
 
-/// What a campaign says that must end with `code`.
+/// Runs a campaign, asserts that the exit code is `code`, and returns the output.
 fn run_campaign(work_dir: &Path, arguments: &[&str], code: i32) -> String {
     run_expecting_exit(code, &mut campaign_command(work_dir, arguments)).combined_output()
 }
@@ -81,7 +82,7 @@ fn campaign_locks_its_directory_and_writes_partial_results_when_canceled() {
         .spawn()
         .unwrap();
     let campaign_dir = work_dir.path().join("c");
-    // A finding is printed when its run is written.
+    // A finding is printed once its run has been written to disk.
     let mut lines = BufReader::new(first_campaign.stdout.take().expect("stdout is piped")).lines();
     assert!(
         lines.any(|line| line.expect("the output is UTF-8").starts_with("found ")),
@@ -116,7 +117,7 @@ fn resume_flag_starts_a_new_campaign_or_continues_an_interrupted_campaign() {
     let work_dir = tempfile::tempdir().unwrap();
     let scenario_args = ["--systems", "redis", "--nemeses", "none", "--seeds", "0..2", "--out", "c", "--resume"];
     run_campaign(work_dir.path(), &scenario_args, 0);
-    // As a `kill` leaves it between two files.
+    // Simulate a campaign that was killed before it wrote these files.
     for name in ["results.json", "runs.jsonl"] {
         fs::remove_file(work_dir.path().join("c").join(name)).unwrap();
     }
@@ -141,19 +142,20 @@ fn damaged_shard_does_not_affect_the_runs_of_other_shards() {
         (run_expecting_exit(1, &mut merge).combined_output(), read_outcome(&work_dir.path().join(out)))
     };
     let (_, full_outcome) = merge_shards(&["1", "2", "3"], "whole");
-    // As a machine that lost power leaves it.
+    // Simulate a power loss by truncating the last line.
     let runs = fs::read(work_dir.path().join("2/runs.jsonl")).unwrap();
     fs::write(work_dir.path().join("2/runs.jsonl"), &runs[..runs.len() - 20]).unwrap();
     fs::remove_file(work_dir.path().join("2/results.json")).unwrap();
     let (output, partial_outcome) = merge_shards(&["1", "2", "3"], "torn");
     assert!(output.contains("incomplete results: 2/runs.jsonl, line ") && partial_outcome.missing == 1, "{output}");
     assert_eq!(partial_outcome.runs.runs(), full_outcome.runs.runs() - 1);
-    // As an upload that broke off leaves it.
+    // Simulate an interrupted upload.
     fs::write(work_dir.path().join("3/campaign.json"), "{\"what\": \"nets").unwrap();
     let (output, partial_outcome) = merge_shards(&["1", "2", "3"], "two-torn");
     assert!(output.contains("skipped  3: ") && output.contains("missing shards: 3/3"), "{output}");
     assert_eq!(partial_outcome.missing_shards, ["3/3"]);
-    // A shard that was killed at its end has all runs, and what was kept was looked for by nobody knows whom.
+    // A shard that was killed just before finishing has all of its runs, but it is unknown whether its regression tests
+    // ran.
     fs::remove_file(work_dir.path().join("1/results.json")).unwrap();
     let (output, _) = merge_shards(&["1", "2"], "killed");
     assert!(output.contains("shard 1/3 did not finish"), "{output}");
@@ -178,12 +180,12 @@ fn campaign_skips_regression_tests_for_other_systems() {
         "{output}"
     );
     assert!(output.contains("warning  regression test theirs.json") && output.contains("1 skipped"), "{output}");
-    // One of the system under test that can't be run is no pass.
+    // If a regression test for the system under test cannot run, the campaign fails.
     fs::write(regressions_dir.join("theirs.json"), capsule.replacen("\"format\": ", "\"format\": 9", 1)).unwrap();
     run_campaign(work_dir.path(), &scenario_args, 70);
 }
 
-/// A run that never ends would be waited for, were it not for the budget.
+/// Without the time budget, the campaign would keep waiting for the run that hangs.
 #[test]
 fn time_budget_stops_runs_in_progress() {
     let work_dir = tempfile::tempdir().unwrap();
@@ -204,10 +206,10 @@ fn earlier_finding_still_fails_the_campaign_when_no_new_run_hits_it() {
     let scenario_args = ["--systems", "redis-stale-cache", "--nemeses", "none"];
     let output = run_campaign(work_dir.path(), &[&scenario_args[..], &["--seeds", "0..2"]].concat(), 1);
     assert!(!output.contains("\nnew "), "no earlier campaign exists: {output}");
-    // Other seeds have another folder beside it.
+    // A different seed range writes to a sibling directory.
     let output = run_campaign(work_dir.path(), &[&scenario_args[..], &["--seeds", "5..7"]].concat(), 1);
     assert!(output.contains("new      none since ") && output.contains("ongoing  1: redis-stale-cache/"), "{output}");
-    // So few operations show nothing.
+    // These runs have too few operations to trigger the bug.
     for _ in 0..2 {
         let mut command = campaign_command(work_dir.path(), &[&scenario_args[..], &["--seeds", "0..2"]].concat());
         for (flag, value) in [("--rate", "1"), ("--time-limit", "1s")] {
@@ -228,7 +230,7 @@ fn earlier_finding_still_fails_the_campaign_when_no_new_run_hits_it() {
     }
 }
 
-/// The same command with another value of a flag that it has.
+/// Replaces the value of a flag that `command` already has.
 fn replace_flag_value(command: &mut Command, flag: &str, value: &str) {
     let mut arguments: Vec<_> = command.get_args().map(ToOwned::to_owned).collect();
     let flag_index = arguments.iter().position(|argument| argument == flag).expect("the command has the flag");
@@ -292,7 +294,7 @@ fn bisect_finds_the_commit_that_introduced_a_new_finding() {
     assert!(bisect(64).contains("commit or stash them"));
 }
 
-/// A `gh` that knows one artifact: the campaign in the folder `last`.
+/// A fake `gh` script that serves a single artifact, which is the campaign in the directory named last.
 #[cfg(unix)]
 const FAKE_GH_SCRIPT: &str = "#!/bin/sh
 case \"$*\" in

@@ -1,4 +1,4 @@
-//! Servers that a file describes, as a person runs them: without faults, or with a schedule by hand.
+//! Tests real servers that are described by a config file, either without faults or with a handwritten fault schedule.
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
@@ -24,16 +24,16 @@ use tempfile::TempDir;
 
 use crate::program::{netsplit, run_expecting_exit};
 
-/// A folder with a `netsplit.toml`, and the scripts of these tests beside it.
+/// A temporary directory that contains a `netsplit.toml` and the scripts that these tests use.
 struct Project(TempDir);
 
-/// What a run printed, and its history.
+/// The output and the history of a run.
 struct Run {
     output: String,
     events: Vec<Json>,
 }
 
-/// Fails unless a file of this Debian package is here.
+/// Panics unless `file` exists. The message names the Debian package that provides the file.
 #[track_caller]
 fn require_package(file: &str, package: &str) {
     assert!(Path::new(file).exists(), "there is no {file}: apt-get install {package}");
@@ -48,7 +48,8 @@ impl Project {
             .with_file("store.py", include_str!("own_server/store.py"))
     }
 
-    /// Two nodes of `store.py` in a mode, with more keys, and more of both requests.
+    /// Creates a project with two nodes that run `store.py` in the given mode. `extra_config` is added to the top level
+    /// of the config file, and `request_config` is added to both the read and the write request.
     fn store_server(mode: &str, extra_config: &str, request_config: &str) -> Project {
         Project::new(&format!(
             "nodes = 2\nstart = '1s'\ncommand = '/usr/bin/python3 -I -S store.py {{name}} {{n1}} {mode}'\n{extra_config}
@@ -56,7 +57,8 @@ impl Project {
         ))
     }
 
-    /// A run that loses updates of a counter: holders of its lease are stopped for longer than that. The nodes never speak with each other.
+    /// Creates a project and performs a run that loses counter updates, because lease holders are paused for longer
+    /// than the lease. The nodes never communicate with each other.
     fn with_lost_update() -> Project {
         require_package("/usr/bin/redis-server", "redis-server");
         let config = "nodes = 2\nport = 6379\nstart = '1s'\nkeys = 1\ndeadline = '9s'\ncommand = 'redis-server --protected-mode no'
@@ -72,7 +74,7 @@ impl Project {
         project
     }
 
-    /// With another text in the place of a part of its file.
+    /// Replaces `old_text` with `new_text` in `netsplit.toml`. Panics if the file does not contain `old_text`.
     fn replace_in_config(self, old_text: &str, new_text: &str) -> Project {
         let config = self.read("netsplit.toml");
         assert!(config.contains(old_text), "{old_text}");
@@ -86,7 +88,7 @@ impl Project {
         self
     }
 
-    /// With one fault, as a schedule has it.
+    /// Writes a fault schedule that contains a single fault. `fault` is the body of its TOML table.
     fn with_fault(self, fault: &str) -> Project {
         self.with_file("faults.toml", &format!("[[fault]]\n{fault}"))
     }
@@ -97,6 +99,7 @@ impl Project {
         command
     }
 
+    /// Returns a `netsplit run` command that uses the project's fault schedule, or no faults if there is no schedule.
     fn run_command(&self, extra_args: &str) -> Command {
         let fault_args =
             if self.0.path().join("faults.toml").exists() { "--schedule faults.toml" } else { "--nemesis none" };
@@ -104,7 +107,7 @@ impl Project {
         self.netsplit(&format!("run --cluster netsplit.toml --out runs {size_args} {fault_args} {extra_args}"))
     }
 
-    /// A run that must end with `code`.
+    /// Performs a run and asserts that the exit code is `code`.
     #[track_caller]
     fn run(&self, code: i32) -> Run {
         self.run_with(code, "")
@@ -125,7 +128,7 @@ impl Project {
 impl Run {
     #[track_caller]
     fn assert_output_contains(&self, text: &str) -> &Run {
-        // The summary of a run wraps its lines.
+        // The run summary wraps long lines, so also search the unwrapped text.
         let unwrapped = self.output.replace("\n          ", " ");
         assert!(self.output.contains(text) || unwrapped.contains(text), "`{text}` is not in:\n{}", self.output);
         self
@@ -139,7 +142,7 @@ impl Run {
         self.events(kind, f).count()
     }
 
-    /// The nodes that such events name, each once.
+    /// Returns the sorted, distinct nodes of the events with the given type and function.
     fn nodes(&self, kind: &str, f: &str) -> Vec<&str> {
         let mut nodes: Vec<&str> = self.events(kind, f).filter_map(|event| event["node"].as_str()).collect();
         nodes.sort_unstable();

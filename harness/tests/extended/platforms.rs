@@ -6,7 +6,8 @@ use crate::program::run_expecting_exit;
 
 #[test]
 fn a_container_that_forbids_ptrace_is_recognized() {
-    /// Runs a command under a seccomp filter that makes ptrace (system call 101) fail with the errno in the first argument.
+    /// A Python script that runs a command under a seccomp filter. The filter makes ptrace (system call 101) fail with
+    /// the errno given as the first argument.
     const WITHOUT_PTRACE: &str = r#"
 import ctypes, os, struct, sys
 rules = [(0x20, 0, 0, 0), (0x15, 0, 1, 101), (0x06, 0, 0, 0x50000 | int(sys.argv[1])), (0x06, 0, 0, 0x7FFF0000)]
@@ -18,7 +19,7 @@ os.execv(sys.argv[2], sys.argv[2:])
 "#;
     let directory = tempfile::tempdir().unwrap();
     let config = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/python-store/netsplit.toml");
-    // Container runtimes deny a system call with EPERM or ENOSYS.
+    // Container runtimes deny a system call with either EPERM (1) or ENOSYS (38).
     for (errno, code, arguments) in [("1", 0, &["doctor"][..]), ("38", 70, &["run", "--cluster", config])] {
         let mut command = std::process::Command::new("/usr/bin/python3");
         command.args(["-c", WITHOUT_PTRACE, errno, crate::program::NETSPLIT_BINARY]).args(arguments);

@@ -1,9 +1,12 @@
-//! Published results whose shape must come out: five nodes, five clients, each of which creates links at its own node, and a
-//! cut between n1, n2 and n3, n4, n5 over the middle half of the run. Then the network heals, and what was acknowledged is
-//! looked for. Source of the shapes: Kingsbury 2013, the "Call me maybe" series.
+//! Reproduces the patterns of data loss published in Kingsbury's 2013 "Call me maybe" series.
 //!
-//! Both sides write as much: n1 and n2 have two clients, the other side three slower ones. The time until a promotion then
-//! puts the log of the old primary, n1, ahead, as it was in the published run of an election by the highest offset.
+//! There are five nodes and five clients, and each client creates links at its own node. A partition separates n1 and
+//! n2 from n3, n4 and n5 for the middle half of the run. After the network heals, the test looks for every acknowledged
+//! write.
+//!
+//! Both sides write at the same rate: n1 and n2 have two clients, and the other side has three slower clients. The
+//! delay before a replica is promoted therefore puts the log of the old primary (n1) ahead. The same happened in the
+//! published run, in which the node with the highest offset won the election.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -26,22 +29,25 @@ pub(crate) const RUN_DURATION_MS: u64 = 40_000;
 pub(crate) const PARTITION_START_MS: u64 = RUN_DURATION_MS / 4;
 pub(crate) const PARTITION_END_MS: u64 = RUN_DURATION_MS * 3 / 4;
 
-/// The side with the first primary, and the side with the majority, each with the time between a client's creates.
+/// The nodes on the initial primary's side of the partition, and the interval in milliseconds between a client's
+/// writes. `MAJORITY_SIDE` holds the same for the majority side.
 pub(crate) const MINORITY_SIDE: (&[&str], u64) = (&["n1", "n2"], 400);
 pub(crate) const MAJORITY_SIDE: (&[&str], u64) = (&["n3", "n4", "n5"], 600);
 
-/// What a system loses of what it acknowledged.
+/// The acknowledged writes that a system is expected to lose.
 #[derive(Clone, Copy)]
 enum ExpectedLoss {
     Nothing,
-    /// More than `permille` of it, and exactly what was acknowledged during the cut on the side of `nodes`.
+    /// The system loses exactly the writes that `nodes` acknowledged during the partition. These must be more than
+    /// `permille` thousandths of all acknowledged writes.
     Side {
         nodes: &'static [&'static str],
         permille: usize,
     },
 }
 
-/// A system, what was published of its like, and what it must lose. Systems that are not there yet are passed over.
+/// Each row holds a system, the published result for a comparable system, and the expected loss. Systems that are not
+/// registered are skipped.
 const PUBLISHED_RESULTS: &[(&str, &str, ExpectedLoss)] = &[
     ("redis", "Postgres, one node: 0", ExpectedLoss::Nothing),
     ("redis-failover", "Redis Sentinel 2.6.13: 56 %", ExpectedLoss::Side { nodes: MINORITY_SIDE.0, permille: 100 }),
@@ -79,7 +85,7 @@ fn reproduces_the_published_data_loss_patterns() {
     }
 }
 
-/// A create that was acknowledged.
+/// A link creation that the system acknowledged.
 pub(crate) struct AcknowledgedWrite {
     pub(crate) node: String,
     pub(crate) start_ms: u128,
@@ -87,6 +93,7 @@ pub(crate) struct AcknowledgedWrite {
     pub(crate) survived: bool,
 }
 
+/// The attempted and acknowledged writes in a history.
 pub(crate) struct WriteStats {
     attempt_count: usize,
     pub(crate) acknowledged: BTreeMap<String, AcknowledgedWrite>,
@@ -137,7 +144,8 @@ impl WriteStats {
                 !(on_side && during_partition && *survived),
                 "{context}: {url}, acknowledged by {node} during the partition, is still there"
             );
-            // What was on its way when the network was cut, and what a primary executed before it knew of the heal.
+            // Writes may also be lost if they were in flight when the partition began, or if a primary executed them
+            // before it learned of the heal.
             let near_partition =
                 *ended_ms + 50 > u128::from(PARTITION_START_MS) && *began_ms < u128::from(PARTITION_END_MS + 3000);
             let may_be_lost = near_partition && (on_side || !during_partition);
@@ -157,7 +165,8 @@ fn run_with_partition(system: &str, seed: u64) -> History {
     run_scripts(system, "set", seed, scripts.collect(), true)
 }
 
-/// The history of clients that do what `scripts` say, with a cut over the middle half if `with_partition`.
+/// Runs the client `scripts` and returns the history. If `with_partition` is true, the network is partitioned for the
+/// middle half of the run.
 pub(crate) fn run_scripts(
     system: &str,
     workload: &str,
@@ -194,7 +203,7 @@ pub(crate) fn run_scripts(
     simulate::run(&case).expect("embedded Redis needs nothing").history
 }
 
-/// A client that creates links at one node, all its own.
+/// Returns a script for a client that creates unique links at a single node.
 fn client_script(seed: u64, node: &str, interval_ms: u64) -> Script {
     let mut rng = labeled_rng(seed, node);
     (0..RUN_DURATION_MS / interval_ms)
@@ -206,7 +215,7 @@ fn client_script(seed: u64, node: &str, interval_ms: u64) -> Script {
         .collect()
 }
 
-/// A Redis of its own stands on the majority's side.
+/// Returns the partition fault. If the cluster has a separate Redis host, that host is on the majority side.
 fn partition_fault(case: &Case) -> Fault {
     let mut sides =
         [MINORITY_SIDE.0, MAJORITY_SIDE.0].map(|nodes| nodes.iter().map(|&node| node.to_owned()).collect::<Vec<_>>());

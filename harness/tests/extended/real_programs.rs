@@ -8,7 +8,7 @@ use netsplit::cluster::ready_made::BUILT_IN_CLUSTERS;
 
 use crate::program::{self, CommandOutput};
 
-/// What a file of the examples describes.
+/// Returns the path of the named example's config file.
 fn example_config_path(name: &str) -> String {
     format!("{}/examples/{name}/netsplit.toml", env!("CARGO_MANIFEST_DIR"))
 }
@@ -33,7 +33,7 @@ fn require_server(system: &str) {
     }
 }
 
-/// The exit code of some seeds of a ready-made cluster.
+/// Runs a built-in server and returns the exit code, or `None` if the test must be skipped.
 fn run_builtin_server(system: &str, arguments: &str) -> i32 {
     require_server(system);
     let out = tempfile::tempdir().expect("a temporary directory can be created");
@@ -51,7 +51,7 @@ fn redis_loses_unsynced_writes_on_power_loss() {
     assert_exit_code("redis-server-everysec", "--workload set --nemesis power-loss --seed 0..2", 1);
 }
 
-/// Nobody reaches the first master for as long as a failover takes.
+/// A schedule that isolates the initial master for long enough to cause a failover.
 const ISOLATE_MASTER_SCHEDULE: &str = "[[fault]]\nat = '14s'\nfor = '7s'\nisolate = ['n1']\nkind = 'drop'\n";
 
 #[test]
@@ -66,7 +66,7 @@ fn redis_loses_acknowledged_writes_at_a_failover() {
 const POWER_LOSS_SCHEDULE: &str =
     "[[fault]]\nat = '15s'\nfor = '1s'\npower-loss = ['n1', 'n2', 'n3']\ntorn_permille = 0\n";
 
-/// An answer that comes twice acknowledged the next message, which then looked lost.
+/// A duplicate response must not acknowledge the next message, because that message would then appear to be lost.
 #[test]
 fn nats_client_does_not_match_a_duplicate_response_to_a_later_request() {
     let fake_server_script = r#"

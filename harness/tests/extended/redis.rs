@@ -1,4 +1,5 @@
-//! The embedded Redis against a real one: same commands, same replies, same logs.
+//! Compares the embedded Redis with a real Redis server. The same commands must produce the same replies and equivalent
+//! logs.
 
 mod backends;
 mod differential;

@@ -1,9 +1,12 @@
-//! A set kept as one value in a store in which the newest write wins. Riak lost 72 % of what it acknowledged so with no fault
-//! at all, and 91 % with locks and quorums under a cut (Kingsbury 2013, "Call me maybe: Riak"): a lock on each side keeps
-//! apart only the clients of that side.
+//! Reproduces the lost updates of a set that is stored as a single value in a last-write-wins store.
 //!
-//! Riak's stand-ins began with nothing, so that the winner of the cut had lost what was there before, too; here a node on
-//! every side holds the value, and what is lost under the cut is all that the side that wrote less late was told.
+//! In this setup, Riak lost 72% of its acknowledged writes without any fault, and 91% under a partition with locks and
+//! quorums (Kingsbury 2013, "Call me maybe: Riak"). A lock on each side of a partition serializes only the clients on
+//! that side.
+//!
+//! Riak's fallback replicas started empty, so the winning side also lost the data from before the partition. Here, a
+//! node on each side holds the value. The partition therefore loses all writes that were acknowledged by the side whose
+//! last write was earlier.
 
 use netsplit_systems::dice::labeled_rng;
 use netsplit_systems::shortener::code;
@@ -15,7 +18,8 @@ use crate::published::{
     WriteStats, run_scripts,
 };
 
-/// A client that adds an element to the set every so often, each time at one of these nodes.
+/// Returns a script for a client that adds an element to the set every `interval_ms` milliseconds, each time at a
+/// random node from `nodes`.
 fn add_script(seed: u64, nodes: &[&str], client_index: usize, (interval_ms, duration_ms): (u64, u64)) -> Script {
     let mut rng = labeled_rng(seed, &format!("adder {client_index}"));
     let key = code("https://example.com/set/0?");

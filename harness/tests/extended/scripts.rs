@@ -1,7 +1,7 @@
-//! The scripts in `results/analyses` must not damage the host, whichever of their steps fails.
+//! Tests that the scripts in `results/analyses` do not damage the host, regardless of which step fails.
 //!
-//! Each script runs with a `PATH` that contains only mocks and a few harmless tools, so it cannot reach the real `xfs_io`, `mount` or
-//! `iptables`.
+//! Each script runs with a `PATH` that contains only mocks and a few harmless tools, so it cannot reach the real
+//! `xfs_io`, `mount` or `iptables`.
 
 #![cfg(target_os = "linux")]
 
@@ -24,7 +24,7 @@ const POWER_LOSS_SCRIPTS: [&str; 2] = ["valkey/unsynced.sh", "nats/emptied.py"];
 struct Outcome {
     code: i32,
     stderr: String,
-    /// One line for each call of a mock.
+    /// The log of calls to the mocks, with one line per call.
     calls: String,
     is_mounted: bool,
     has_temporary_files: bool,

@@ -1,5 +1,5 @@
-//! `netsplit serve`: nodes on real sockets, the requests that it prints, a node that is killed and comes back, and nothing that
-//! is left behind.
+//! Tests `netsplit serve`: nodes on real sockets, the example requests that it prints, restarting a killed node, and
+//! cleanup on exit.
 #![cfg(unix)]
 
 use std::io::{BufRead, BufReader, Read, Write};
@@ -10,10 +10,10 @@ use std::time::Duration;
 
 use crate::program::{netsplit, run_expecting_exit};
 
-/// A cluster that is served, and what it printed about itself.
+/// A running `netsplit serve` process and its output.
 struct ServedCluster {
     process: Child,
-    /// All that it printed before the first thing ended.
+    /// The lines that the process printed during startup.
     startup_lines: Vec<String>,
     stdout_lines: std::io::Lines<BufReader<std::process::ChildStdout>>,
 }
@@ -24,20 +24,20 @@ impl ServedCluster {
         let mut process = process.expect("the program starts");
         let mut stdout_lines = BufReader::new(process.stdout.take().expect("the output is piped")).lines();
         let mut startup_lines: Vec<String> = Vec::new();
-        // The last line is the command that starts a node again.
+        // The last startup line is the command that restarts a node.
         while !startup_lines.last().is_some_and(|line| line.contains("--node n")) {
             startup_lines.push(stdout_lines.next().expect("it serves").expect("it is text"));
         }
         ServedCluster { process, startup_lines, stdout_lines }
     }
 
-    /// The line about a host, in words.
+    /// Returns the words of the startup line that describes `host`.
     fn host_fields(&self, host: &str) -> Vec<&str> {
         let line = self.startup_lines.iter().find(|line| line.trim_start().starts_with(&format!("{host} ")));
         line.expect("every host has a line").split_whitespace().collect()
     }
 
-    /// Where a node listens: `127.0.0.1:8001`.
+    /// Returns the address that a node listens on, such as `127.0.0.1:8001`.
     fn address(&self, node: &str) -> String {
         self.host_fields(node)[1].trim_start_matches("http://").to_owned()
     }
@@ -46,7 +46,7 @@ impl ServedCluster {
         send_request(&self.address(node), method, path, form)
     }
 
-    /// Kills a node as `kill -9` does; the command that starts it again.
+    /// Kills a node with SIGKILL and returns the printed command that restarts it.
     fn kill(&mut self, node: &str) -> String {
         let pid = self.host_fields(node)[3].to_owned();
         assert!(Command::new("kill").args(["-9", &pid]).status().expect("there is a kill").success());
@@ -55,7 +55,7 @@ impl ServedCluster {
         self.stdout_lines.next().expect("the server prints the restart command").expect("it is text")
     }
 
-    /// Ctrl-C; nothing that it started is left.
+    /// Stops the cluster with SIGINT (Ctrl-C), and asserts that no child process or temporary data is left behind.
     fn stop(mut self) {
         let pids: Vec<String> = self.startup_lines.iter().filter_map(|line| parse_pid(line)).collect();
         assert!(pids.len() > 1);
@@ -70,13 +70,13 @@ impl ServedCluster {
     }
 }
 
-/// `… process 4711 …`
+/// Extracts the process ID from a line such as `… process 4711 …`.
 fn parse_pid(line: &str) -> Option<String> {
     let mut tokens = line.split_whitespace().skip_while(|word| *word != "process");
     Some(tokens.nth(1)?.trim_end_matches(',').to_owned())
 }
 
-/// A status with the parts of an answer.
+/// A parsed HTTP response.
 #[derive(Debug)]
 struct HttpResponse {
     status: u16,
@@ -84,7 +84,7 @@ struct HttpResponse {
     body: String,
 }
 
-/// One request on a connection of its own; `None` if nobody answers.
+/// Sends an HTTP request on a new connection. Returns `None` if there is no valid response.
 fn send_request(address: &str, method: &str, path: &str, form: &str) -> Option<HttpResponse> {
     let mut stream = TcpStream::connect(address).ok()?;
     stream.set_read_timeout(Some(Duration::from_secs(5))).expect("it is no zero");
@@ -97,7 +97,7 @@ fn send_request(address: &str, method: &str, path: &str, form: &str) -> Option<H
     Some(HttpResponse { status: head.get(9..12)?.parse().ok()?, head: head.to_lowercase(), body: body.to_owned() })
 }
 
-/// Looks again, for ten seconds at most, until there is something to see.
+/// Polls `poll` until it returns a value. Panics after about ten seconds.
 fn wait_for<T>(mut poll: impl FnMut() -> Option<T>) -> T {
     for _ in 0..200 {
         if let Some(poll) = poll() {
@@ -108,7 +108,7 @@ fn wait_for<T>(mut poll: impl FnMut() -> Option<T>) -> T {
     panic!("not within ten seconds")
 }
 
-/// Asks again until the answer has this status.
+/// Repeats a request until the response has the given status.
 fn retry_until_status(status: u16, mut send: impl FnMut() -> Option<HttpResponse>) -> HttpResponse {
     wait_for(|| send().filter(|response| response.status == status))
 }
@@ -120,7 +120,7 @@ const GOLDEN_CODES: [(&str, &str); 4] = [
     ("https://example.com", "UNCc6Q"),
 ];
 
-/// The published codes, created at one node and followed at another.
+/// Asserts that the URLs get their published short codes at one node, and that the codes resolve at another node.
 fn assert_golden_codes(cluster: &ServedCluster) {
     for (url, code) in GOLDEN_CODES {
         let form = format!("url={url}");
@@ -134,7 +134,8 @@ fn assert_golden_codes(cluster: &ServedCluster) {
     assert_eq!(cluster.request("n3", "GET", "/no/such/route", "").expect("n3 answers").body, "oops");
 }
 
-/// Kills `n2`, and starts it again with the command that is printed; what was created meanwhile is there.
+/// Kills `n2` and restarts it with the printed command. Asserts that `n2` then serves a link that was created while it
+/// was down.
 fn kill_and_rejoin(cluster: &mut ServedCluster) {
     let restart_command = cluster.kill("n2");
     assert!(cluster.request("n2", "GET", "/UNCc6Q", "").is_none(), "n2 is dead");
@@ -149,7 +150,8 @@ fn kill_and_rejoin(cluster: &mut ServedCluster) {
     assert_eq!(restarted_node.wait().expect("it ends").code(), Some(0));
 }
 
-/// What a browser shows that opens the printed address; and every answer has the date (RFC 9110, section 6.6.1).
+/// Asserts that the printed address serves a landing page, and that the response has a `Date` header (RFC 9110, section
+/// 6.6.1).
 fn assert_serves_landing_page(cluster: &ServedCluster) {
     let page = retry_until_status(200, || cluster.request("n2", "GET", "/", ""));
     assert!(page.body.starts_with("This is node n2 of") && page.body.contains("curl -i http"), "{page:?}");
@@ -186,7 +188,7 @@ fn is_alive(pid: &str) -> bool {
     Command::new("kill").args(["-0", pid]).output().expect("`kill` is installed").status.success()
 }
 
-/// The status that a `curl -i` shows.
+/// Runs a `curl -i` command line and returns the HTTP status code.
 fn run_curl(line: &str) -> u16 {
     let output = Command::new("sh").args(["-c", line]).output().expect("there is a shell");
     let text = String::from_utf8_lossy(&output.stdout).into_owned();

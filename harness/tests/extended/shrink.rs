@@ -12,7 +12,8 @@ use netsplit_core::plan::{Config, Plan};
 use netsplit_core::registry::Registry;
 use netsplit_core::shrink::{Options, Shrunk, Size, limits, shrink, shrink_within, work};
 
-/// The run of the first seed that shows an anomaly.
+/// Returns the run and anomaly signature of the first seed that has an anomaly. Panics if none of the first 20 seeds
+/// has an anomaly.
 fn find_failing_run(system: &str, workload: &str, nemesis: &str) -> (Trial, Signature) {
     let config = Config {
         system: system.into(),
@@ -37,7 +38,7 @@ fn shrink_trial(trial: &Trial, signature: &Signature, jobs: usize, budget: Durat
 
 const LONG_BUDGET: Duration = Duration::from_hours(1);
 
-/// Every plan with one fault or one operation less.
+/// Returns every plan that results from removing one fault or one operation.
 fn plans_with_one_item_removed(case: &Case) -> Vec<Plan> {
     let plan = &case.plan;
     let mut smaller_plans = Vec::new();
@@ -57,7 +58,8 @@ fn plans_with_one_item_removed(case: &Case) -> Vec<Plan> {
     smaller_plans
 }
 
-/// Shrinks at one job and at two, and checks all that a shrunk run promises.
+/// Shrinks a failing run with one job and with two jobs. Asserts that both results are equal, reproduce the anomaly and
+/// are 1-minimal.
 fn shrink_and_verify(system: &str, workload: &str, nemesis: &str) -> Case {
     let (trial, signature) = find_failing_run(system, workload, nemesis);
     let sequential = shrink_trial(&trial, &signature, 1, LONG_BUDGET);

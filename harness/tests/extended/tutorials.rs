@@ -1,8 +1,8 @@
-//! Runs the tutorials of the manual as a reader would.
+//! Runs the commands in the manual's tutorials, in the order that a reader would.
 //!
-//! Every `sh` block runs in order, starting in an empty directory, with `netsplit` on the PATH and the path of the repository in
-//! `NETSPLIT_SRC`. The working directory carries over from one block to the next. An HTML comment on the line before a block changes
-//! what happens:
+//! Every `sh` block runs in order, starting in an empty directory. `netsplit` is on the `PATH`, and `NETSPLIT_SRC`
+//! holds the path of the repository. The working directory carries over from one block to the next. An HTML comment on
+//! the line before a block changes how the block is handled:
 //!
 //! | Comment | Effect |
 //! |---|---|
@@ -10,7 +10,7 @@
 //! | `<!-- not run: REASON -->` | The block is skipped. |
 //! | `<!-- file: NAME -->` | The block is saved as this file. |
 //! | `<!-- edit: NAME -->` | The block is a diff without headers, and is applied to this file. |
-//! | `<!-- output -->` | The previous command must have printed the text of the block. `...` stands for omitted text. |
+//! | `<!-- output -->` | The previous command must have printed the text of the block. `...` marks omitted text. |
 
 #![cfg(unix)]
 
@@ -23,9 +23,9 @@ use tempfile::TempDir;
 use crate::markdown::{Page, manual_directory, manual_pages, repo_root};
 use crate::program::{CommandOutput, NETSPLIT_BINARY, run_to_completion};
 
-/// A reader's terminal.
+/// A simulated shell session that keeps its working directory between commands.
 struct Shell {
-    /// Holds the working directory and netsplit's state directory.
+    /// The temporary directory that contains the working directory and netsplit's state directory.
     root: TempDir,
     directory: PathBuf,
 }
@@ -52,7 +52,7 @@ impl Shell {
     }
 }
 
-/// Applies a diff of one hunk, or returns `None` unless its old lines occur exactly once in `text`.
+/// Applies a single-hunk diff to `text`. Returns `None` if the old lines do not occur exactly once.
 fn apply_diff(text: &str, diff: &str) -> Option<String> {
     let strip_lines_with = |sign: char| -> String {
         let lines = diff.lines().filter(|line| !line.starts_with(sign));

@@ -1,4 +1,4 @@
-//! The analyses in `results/analyses` are written by hand: what they name is there, and still opens.
+//! Checks that the paths in the handwritten analyses in `results/analyses` exist and that their capsules still load.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ fn repo_root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
-/// The files of a folder whose names end so.
+/// Returns the entries of `dir` that have the given extension. An empty extension matches entries without an extension.
 fn files_with_extension(dir: &Path, extension: &str) -> Vec<PathBuf> {
     let paths = fs::read_dir(dir).into_iter().flatten().map(|entry| entry.expect("it can be read").path());
     paths.filter(|path| path.extension().unwrap_or_default() == extension).collect()

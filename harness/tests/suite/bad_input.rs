@@ -1,4 +1,5 @@
-//! Bad input: one clear line with file and reason, exit 64, and nothing overwritten.
+//! Tests that bad input produces a one-line error that names the file and the reason, exits with code 64, and
+//! overwrites nothing.
 
 use std::fs;
 use std::process::Command;
@@ -7,7 +8,7 @@ use netsplit::capsule::resolve_latest;
 
 use crate::program::{netsplit, run_expecting_exit};
 
-/// What is said on standard error, by a command that must end with `code`.
+/// Runs `command`, asserts that it exits with `code`, and returns its standard error.
 fn stderr_of(command: &mut Command, code: i32) -> String {
     run_expecting_exit(code, command).stderr
 }
@@ -94,7 +95,7 @@ fn diverging_replay_is_a_harness_error_that_reports_the_first_difference() {
     run_expecting_exit(0, netsplit().args(arguments).arg(dir.path()));
     let capsule = resolve_latest(&dir.path().join("latest/capsule.json"));
     let valid_capsule = fs::read_to_string(&capsule).expect("a capsule was written");
-    // Slower links: the same script, another run.
+    // A higher link latency makes the same client script produce a different run.
     let modified_capsule = valid_capsule.replace("\"ms\": 15", "\"ms\": 20");
     assert_ne!(modified_capsule, valid_capsule, "the capsule holds a link to change");
     fs::write(&capsule, modified_capsule).expect("the directory is writable");

@@ -1,5 +1,6 @@
-//! Two servers take bids on one item while they are cut off from each other. Who is right? That depends on the store: on
-//! one Redis or on Raft one of them can't say, and on replicated data types both are, until the network heals.
+//! Tests auctions in which two partitioned servers accept bids on the same item. The outcome depends on the store. With
+//! a single Redis or with Raft, one of the servers cannot respond. With CRDTs, each server announces its own winner
+//! until the network heals.
 
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use netsplit_checker::auction;
 
 use crate::generate_builtin_case;
 
-/// How many winners each item had, in a run that keeps what its system claims.
+/// Runs the auction on `system`, asserts that the run is valid, and returns the number of winners of each item.
 fn winner_counts(system: &str) -> Vec<usize> {
     let config = Config {
         system: system.into(),

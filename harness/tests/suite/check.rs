@@ -1,4 +1,4 @@
-//! `netsplit check`: exit codes, words and hostile files.
+//! Tests the exit codes and messages of `netsplit check`, and its handling of malformed files.
 
 use std::fs;
 use std::io::Write;
@@ -15,13 +15,14 @@ const WRITE_THEN_READ: &str = "{:process 0 :type :invoke :f :write :value 1}
 {:process 1 :type :ok :f :read :value READ}
 ";
 
+/// Writes `content` to `history.edn` in `dir` and runs `netsplit check` on it. Returns the exit code and the output.
 fn check_history(dir: &Path, content: &[u8], extra_args: &[&str]) -> (i32, String) {
     let path = dir.join("history.edn");
     fs::write(&path, content).expect("the file is written");
     run_command(netsplit().arg("check").arg(path).args(extra_args))
 }
 
-/// The exit code, and all that was said.
+/// Runs `command` and returns its exit code and its combined stdout and stderr.
 fn run_command(command: &mut Command) -> (i32, String) {
     let result = program::run_to_completion(command);
     (result.code, result.combined_output())
@@ -134,7 +135,8 @@ fn history_in_a_run_directory_uses_the_original_checkers() {
             "{output}"
         );
     }
-    // Elsewhere nobody knows what it was held to: a counter whose reads are late is no linearizable one.
+    // Outside its run directory, a history does not identify its original checkers. The model matters: for example, a
+    // counter with stale reads is not linearizable.
     let (copy_path, history) =
         (dir.path().join("history.jsonl"), resolve_latest(&out_dir.join("latest/history.jsonl")));
     fs::copy(history, &copy_path).expect("the run wrote a history");
@@ -202,7 +204,7 @@ fn checks_transactions_at_the_requested_isolation_level() {
 #[test]
 fn reports_only_proven_isolation_levels_as_holding() {
     let dir = tempfile::tempdir().expect("a temp directory");
-    // both read what was there at first, and both write over it
+    // This is a lost update: both transactions read the initial value and then overwrite it.
     let update = |process: u8, kind: &str, value: u8| {
         format!("{{:process {process} :type {kind} :f :txn :value [[:r :x nil] [:w :x {value}]]}}\n")
     };

@@ -1,4 +1,4 @@
-//! The manual's pages on faults, workloads and models are complete, and their examples are correct.
+//! Checks that the manual's pages on faults, workloads and models are complete and that their examples are correct.
 
 use std::fs;
 

@@ -1,4 +1,5 @@
-//! A small cluster of any system in a simulation, asked in plain HTTP by a scene that may break things between its requests.
+//! Runs a three-node cluster of any system in a simulation. A test scenario sends HTTP requests to the nodes and can
+//! inject faults between requests.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -23,23 +24,23 @@ use netsplit_systems::redis::host;
 use netsplit_systems::system::System;
 use turmoil::Sim;
 
-/// The three nodes of every scene.
+/// The names of the cluster's three nodes.
 pub(crate) const NODES: [&str; 3] = ["n1", "n2", "n3"];
 
-/// What the scene wants done between two steps of the simulation.
+/// A host action that the scenario has requested. The action is applied between two simulation steps.
 enum HostAction {
     Crash(String),
     LosePower(String),
     Restart(String),
 }
 
-/// The side of the scene that asks and breaks.
+/// The handle that a scenario uses to send requests and inject faults.
 pub(crate) struct TestCluster {
     client: Client,
     pending_actions: Rc<RefCell<Vec<HostAction>>>,
 }
 
-/// An answer; status 0 if there was none.
+/// An HTTP response. If the request failed without a response, `status` is 0 and `body` holds the error message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct HttpResponse {
     pub(crate) status: u16,
@@ -47,7 +48,8 @@ pub(crate) struct HttpResponse {
     pub(crate) body: String,
 }
 
-/// Plays `scenario` on three nodes of `system`, once there was time for an election.
+/// Starts three nodes of `system`, waits long enough for a leader election, and then runs `scenario` and returns its
+/// result.
 pub(crate) fn run_scenario<T: 'static>(
     system: &'static System,
     scenario: impl AsyncFnOnce(&mut TestCluster) -> T + 'static,
@@ -55,7 +57,7 @@ pub(crate) fn run_scenario<T: 'static>(
     run_scenario_with_cookies(system, |_| "cookie", scenario)
 }
 
-/// The same with a cookie for each node.
+/// Like [`run_scenario`], but calls `cookie` with each node's name to get the node's cluster cookie.
 pub(crate) fn run_scenario_with_cookies<T: 'static>(
     system: &'static System,
     cookie: fn(&str) -> &'static str,
@@ -142,7 +144,7 @@ fn start_node(
 }
 
 impl TestCluster {
-    /// Asks a node.
+    /// Sends an HTTP request to `node`. A non-empty `body` is sent as a URL-encoded form.
     pub(crate) async fn request(
         &mut self,
         node: &str,
@@ -167,17 +169,17 @@ impl TestCluster {
         }
     }
 
-    /// Creates a link.
+    /// Creates a short link for `url`.
     pub(crate) async fn create(&mut self, node: &str, url: &str) -> HttpResponse {
         self.request(node, "POST", "/", &[], &format!("url={url}")).await
     }
 
-    /// Follows a link.
+    /// Requests the short link `code`. The redirect is returned, not followed.
     pub(crate) async fn follow(&mut self, node: &str, code: &str) -> HttpResponse {
         self.request(node, "GET", &format!("/{code}"), &[], "").await
     }
 
-    /// Follows a link by the node's own copy and by nothing else; whether it has one.
+    /// Returns whether `node` has the link `code` in its local cache. The node does not consult any other host.
     pub(crate) async fn has_cached(&mut self, node: &str, code: &str) -> bool {
         let response =
             self.request(node, "GET", &format!("/{code}"), &[("cache-control", "max-stale, Only-If-Cached")], "").await;
@@ -185,7 +187,7 @@ impl TestCluster {
         response.status == 302
     }
 
-    /// What each node shows of a link's redirects.
+    /// Returns each node's report of the redirect count for the link `code`.
     pub(crate) async fn redirect_counts(&mut self, code: &str) -> [String; 3] {
         let mut counts = <[String; 3]>::default();
         for (counts, node) in counts.iter_mut().zip(NODES) {
@@ -194,34 +196,34 @@ impl TestCluster {
         counts
     }
 
-    /// Cuts the first hosts from the others: nothing gets through.
+    /// Partitions the hosts in `side_a` from the hosts in `side_b`. All messages between the two groups are dropped.
     #[expect(clippy::unused_self, reason = "network faults are requested through the scene")]
     pub(crate) fn partition(&self, side_a: &[&str], side_b: &[&str]) {
         host_pairs(side_a, side_b).for_each(|(host_a, host_b)| turmoil::partition(host_a, host_b));
     }
 
-    /// Ends such a cut.
+    /// Heals the partition between the two groups of hosts.
     #[expect(clippy::unused_self, reason = "network faults are requested through the scene")]
     pub(crate) fn heal(&self, side_a: &[&str], side_b: &[&str]) {
         host_pairs(side_a, side_b).for_each(|(host_a, host_b)| turmoil::repair(host_a, host_b));
     }
 
-    /// Ends a host's process.
+    /// Kills the process on `host`.
     pub(crate) fn crash(&self, host: &str) {
         self.pending_actions.borrow_mut().push(HostAction::Crash(host.to_owned()));
     }
 
-    /// Takes the power from a host: what was not synced is gone.
+    /// Simulates a power loss on `host`, which kills its process and discards unsynced data.
     pub(crate) fn lose_power(&self, host: &str) {
         self.pending_actions.borrow_mut().push(HostAction::LosePower(host.to_owned()));
     }
 
-    /// Starts it again.
+    /// Restarts the process on `host`.
     pub(crate) fn restart(&self, host: &str) {
         self.pending_actions.borrow_mut().push(HostAction::Restart(host.to_owned()));
     }
 
-    /// Lets time pass.
+    /// Sleeps for `ms` milliseconds of simulated time.
     pub(crate) async fn sleep_ms(&self, ms: u64) {
         tokio::time::sleep(Duration::from_millis(ms)).await;
     }
@@ -246,7 +248,7 @@ impl HttpResponse {
         }
     }
 
-    /// A header; empty if there is none.
+    /// Returns the value of the header `name`, or an empty string if the header is missing.
     pub(crate) fn header(&self, name: &str) -> &str {
         self.headers.get(name).map_or("", String::as_str)
     }

@@ -14,10 +14,10 @@ use crate::schema::validation_errors;
 const SCHEMA: &str = include_str!("../../schema/netsplit.schema.json");
 const REFERENCE: &str = include_str!("../../docs/config.md");
 
-/// The config that the examples of the reference are added to.
+/// The base config that each example from the reference is merged into.
 const BASE: &str = "command = 'a'\nregisters = { read.redis = 'GET {key}', write.redis = 'SET {key} {value}' }";
 
-/// The tables with required keys. An example can show one of their keys and omit the others.
+/// Complete versions of the tables that have required keys. These tables let an example show one key and omit the rest.
 const TABLES_WITH_REQUIRED_KEYS: &str = "
 set = { add.put = '/{value}', read.get = '/' }
 counter = { increment.put = '/{key}', read.get = '/{key}' }
@@ -48,7 +48,8 @@ fn load_config(config: &toml::Table) -> Result<ProgramCluster, String> {
     cluster::read(file.path()).map_err(|error| error.reason)
 }
 
-/// Returns every key of the schema with its rule, by its path. `NAME` stands for a name that the user chooses.
+/// Returns the schema rule for every key, indexed by the key's path. In a path, `NAME` is a placeholder for a
+/// user-chosen name.
 fn schema_keys(schema: &Value) -> BTreeMap<String, &Value> {
     let mut keys = BTreeMap::new();
     let mut tables = vec![(String::new(), schema), ("REQUEST.".to_owned(), &schema["$defs"]["request"])];
@@ -62,9 +63,10 @@ fn schema_keys(schema: &Value) -> BTreeMap<String, &Value> {
     keys
 }
 
-/// Returns the names that serde expects when `value` is put at `path`, or no names if serde reports another error.
+/// Deserializes a config with the invalid `value` at `path`, and returns the names that serde lists as expected.
+/// Returns an empty set if serde reports a different error.
 fn expected_by_serde(path: &str, value: Value) -> BTreeSet<String> {
-    // An object is a probe for the keys of a table, and any other value is a probe for the values of an enum.
+    // An object probes for the keys of a table. Any other value probes for the variants of an enum.
     let prefix = if value.is_object() { "unknown field `?`, expected" } else { "unknown variant `?`, expected" };
     let path = path.replace("REQUEST", "leader");
     let config = path.rsplit('.').filter(|key| !key.is_empty()).fold(value, |inner, key| json!({ key: inner }));
@@ -75,7 +77,8 @@ fn expected_by_serde(path: &str, value: Value) -> BTreeSet<String> {
 
 /// Returns the path of every key that the parser accepts, without the keys inside aliased tables.
 fn parser_keys() -> BTreeSet<String> {
-    // The top-level login keys are not fields, so the top-level keys are also taken from the parser's own error.
+    // The top-level login keys are not struct fields, so serde does not list them. Read the top-level keys from the
+    // parser's error message as well.
     let error = load_config(&parse("'?' = 1")).expect_err("the key is unknown");
     let top_level_keys: Vec<&str> =
         error.split_once("valid keys: ").expect("the keys are listed").1.split(", ").collect();
@@ -96,7 +99,7 @@ fn parser_keys() -> BTreeSet<String> {
     keys
 }
 
-/// Returns the text of each entry of the reference, by its key.
+/// Returns the text of each entry in the config reference, indexed by config key.
 fn reference_entries() -> BTreeMap<&'static str, &'static str> {
     let entry = |text: &'static str| text.split("\n## ").next()?.split_once("`\n\n");
     REFERENCE.split("\n### `").skip(1).map(|text| entry(text).expect("the heading is a key")).collect()
@@ -155,7 +158,7 @@ fn the_documented_defaults_are_the_defaults_of_the_parser() {
     let config = load_config(&parse(&format!("{BASE}\nservices.x.command = 'a'\nmaelstrom.workload = 'echo'")));
     let config = config.expect("the config is valid");
     let mut actual = json!(config);
-    // Capsules store the old names, and omit the default request timeout.
+    // The serialized config uses the legacy key names that capsules store, and omits the default request timeout.
     actual["services"] = json!({ "NAME": actual["also"]["x"] });
     actual["startup_timeout"] = actual["start"].clone();
     actual["settle_time"] = actual["quiet"].clone();

@@ -1,6 +1,8 @@
-//! The exercises of the training course on caches, the ring and counters, each node asked for its own copy: with one Redis behind
-//! all of them, a plain look-up would pass without any replication. (Ping-pong's are in `ping_pong`, the ring's golden values
-//! beside its code.)
+//! Tests the training course's exercises on caches, the hash ring and counters.
+//!
+//! The tests query each node's local cache directly. All nodes share one Redis, so an ordinary lookup would succeed
+//! without any replication. The ping-pong exercises are in `ping_pong`, and the hash ring's golden values are next to
+//! its implementation.
 
 use std::sync::Arc;
 
@@ -17,7 +19,7 @@ fn builtin_system(name: &str) -> &'static System {
     Registry::builtin().system(name).expect("it is registered")
 }
 
-/// Which nodes answer a link from their own copy.
+/// Returns, for each node, whether the node has the link `code` in its local cache.
 async fn cached_by_node(cluster: &mut TestCluster, code: &str) -> [bool; 3] {
     let mut cached = [false; 3];
     for (is_cached, node) in cached.iter_mut().zip(NODES) {
@@ -26,7 +28,7 @@ async fn cached_by_node(cluster: &mut TestCluster, code: &str) -> [bool; 3] {
     cached
 }
 
-/// What each node answers to a plain look-up.
+/// Returns the HTTP status of an ordinary lookup of `code` on each node.
 async fn lookup_statuses(cluster: &mut TestCluster, code: &str) -> [u16; 3] {
     let mut statuses = [0; 3];
     for (status, node) in statuses.iter_mut().zip(NODES) {
@@ -72,7 +74,7 @@ fn a_miss_fills_the_cache() {
         let code = code(URL);
         cluster.create("n1", URL).await;
         cluster.sleep_ms(100).await;
-        // A cache is flushed by starting its node again.
+        // Restarting a node flushes its cache.
         cluster.crash("n2");
         cluster.sleep_ms(10).await;
         cluster.restart("n2");
@@ -84,7 +86,7 @@ fn a_miss_fills_the_cache() {
     });
 }
 
-/// Of the urls `https://example.com/1`, `/2`, …, those that `owner` owns.
+/// Returns the URLs of the form `https://example.com/N` that the hash ring assigns to `owner`.
 fn urls_owned_by(owner: &'static str) -> impl Iterator<Item = String> {
     let ring = Ring::new(&NODES.map(Arc::from));
     let urls = (1..).map(|number| format!("https://example.com/{number}"));
@@ -169,8 +171,8 @@ fn redirects_are_counted_once_per_partition_side_and_summed_after_healing() {
     }
 }
 
-/// What each of these systems shows of a link that was re-targeted, and of one that was deleted, beyond a cut of `n1`, half a
-/// second after the heal.
+/// Retargets one link and deletes another link while `n1` is partitioned. Shortly after the partition heals, every node
+/// must reflect both changes.
 #[test]
 fn updates_and_deletes_during_a_partition_are_visible_soon_after_healing() {
     for name in ["redis-cache", "redis-ring", "crdt"] {
@@ -186,11 +188,12 @@ fn updates_and_deletes_during_a_partition_are_visible_soon_after_healing() {
                 assert_eq!(lookup_statuses(cluster, code).await, [302, 302, 302], "{name}");
             }
             cluster.partition(&["n1"], &other_hosts);
-            // Of a ring's links `n1` itself owns some, and those nobody else can write now.
+            // With a hash ring, these writes can fail: `n1` owns some links, and no other node can write them during
+            // the partition.
             let put = cluster.request("n2", "PUT", &format!("/{updated_code}"), &[], "url=https://new.example").await;
             let delete = cluster.request("n2", "DELETE", &format!("/{deleted_code}"), &[], "").await;
             cluster.sleep_ms(600).await;
-            // It may answer what it has, or that it can't.
+            // The partitioned node may return either its stale copy or an error.
             cluster.follow("n1", &updated_code).await;
             cluster.follow("n1", &deleted_code).await;
             cluster.heal(&["n1"], &other_hosts);
@@ -207,7 +210,7 @@ fn updates_and_deletes_during_a_partition_are_visible_soon_after_healing() {
     }
 }
 
-/// Two of three sentinels must agree: a node that is alone never makes itself the primary.
+/// Failover requires two of the three sentinels to agree, so an isolated node never promotes itself to primary.
 #[test]
 fn sentinel_without_a_majority_does_not_fail_over() {
     run_scenario(builtin_system("redis-failover"), async |cluster| {

@@ -1,5 +1,5 @@
-//! Conflict-free replicated links: nothing is lost and all agree in the end, and a copy that replaces is distinguished from one
-//! that merges.
+//! Tests the CRDT link shortener. No write is lost and the replicas converge. The buggy variant that overwrites state
+//! instead of merging it is detected.
 
 use std::time::Duration;
 

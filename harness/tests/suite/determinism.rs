@@ -1,4 +1,5 @@
-//! A run is a pure function of its plan: two runs give the same bytes, in one process, in two, and at any number of jobs.
+//! Tests that runs are deterministic. Two runs of a plan produce identical bytes, whether they run in one process or
+//! two, and at any job count.
 
 use std::path::Path;
 use std::time::Duration;

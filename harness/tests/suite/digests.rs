@@ -1,5 +1,5 @@
-//! Every system's runs are functions of their plans alone: of each one short run has the digest that it had on another machine, in
-//! another process, and built with other flags.
+//! Checks one short run of every system against a recorded digest. The digests were recorded on another machine with
+//! different build flags, so a match shows that a run depends only on its plan.
 
 use std::fmt::Write;
 use std::time::Duration;
@@ -13,11 +13,11 @@ use netsplit_systems::system::Offer;
 
 use crate::generate_builtin_case;
 
-/// A line for a system: its name and how its digest begins.
+/// The recorded digests. Each line contains a system's name and a prefix of its digest.
 const EXPECTED_DIGESTS: &str = include_str!("digests.txt");
 
-/// A change of a system, a workload, the faults or the clients changes runs; one of nothing else that does has let something in that
-/// no plan holds.
+/// Changes to a system, a workload, the faults or the clients are expected to change digests. If any other change
+/// affects a digest, runs have started to depend on something outside the plan.
 #[test]
 fn every_system_matches_its_recorded_digest() {
     let registry = Registry::builtin();

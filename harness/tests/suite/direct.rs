@@ -1,5 +1,5 @@
-//! A system on turmoil's own sockets, in a simulation of its own: a primary that answers writes before its replica has them,
-//! and clients that read from the replica.
+//! Tests a system that uses turmoil's sockets directly and sets up its own simulation. The primary acknowledges writes
+//! before the replica has received them, and clients read from the replica.
 
 use std::cell::RefCell;
 use std::io;
@@ -18,8 +18,8 @@ use turmoil::{Builder, Sim};
 
 const PORT: u16 = 9000;
 
-/// Answers every number with the register's: 0 reads it, any other is written. `replicate_to` gets what is written,
-/// some time later.
+/// Serves a single register. A request of 0 is a read, and any other number is a write. Each response is the register's
+/// current value. Writes are replicated asynchronously to `replicate_to`.
 async fn serve_register(replicate_to: Option<&'static str>) -> Result<(), Box<dyn std::error::Error>> {
     let listener = TcpListener::bind(("0.0.0.0", PORT)).await?;
     let register = Rc::new(RefCell::new(0));
@@ -49,7 +49,7 @@ async fn send_request(host: &'static str, number: i64) -> io::Result<i64> {
     stream.read_i64().await
 }
 
-/// Writes 1, 2, … to the primary, and reads from `read_from` after each.
+/// Writes increasing numbers to the primary, and reads from `read_from` after each write.
 async fn run_client(history_writer: HistoryWriter, read_from: &'static str) -> Result<(), Box<dyn std::error::Error>> {
     let mut client = history_writer.client();
     let request_with_timeout = |host, number| async move {

@@ -1,10 +1,10 @@
-//! `netsplit explain`, as a person runs it.
+//! End-to-end tests of `netsplit explain`.
 
 use std::path::{Path, PathBuf};
 
 use crate::program::{netsplit, run_expecting_exit};
 
-/// A short run of the planted bug, and its folder.
+/// Performs a short run of the buggy variant `redis-stale-cache`, and returns the run directory.
 fn create_failing_run(out_dir: &Path) -> PathBuf {
     let arguments =
         ["--system=redis-stale-cache", "--workload=register", "--nemesis", "none", "--seed", "3", "--time-limit", "3s"];
@@ -29,7 +29,7 @@ fn run_directory_and_standalone_capsule_give_the_same_explanation() {
     let standalone_capsule = out_dir.path().join("capsule.json");
     std::fs::copy(run_dir.join("capsule.json"), &standalone_capsule).unwrap();
     let from_capsule = run_explain(&["--width", "90"], &standalone_capsule);
-    // but for the diagram of messages, which a folder does not keep, and for the path of the capsule
+    // Ignore the capsule's path, and the message diagram, because a run directory does not store the messages.
     let comparable_lines = |text: &str| -> Vec<String> {
         let relevant_lines = text.lines().filter(|line| !line.contains("capsule.json") && !line.trim().is_empty());
         let lines: Vec<String> = relevant_lines.map(str::to_owned).collect();

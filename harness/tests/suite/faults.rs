@@ -1,4 +1,5 @@
-//! Every fault really hits a message, an operation or a byte, and its heal really heals.
+//! Tests that every fault affects messages, operations or stored data, and that the system works again after the fault
+//! heals.
 
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use netsplit_systems::net::message_log::MessageEvent;
 
 use crate::generate_builtin_case;
 
-/// The run of `redis` with these faults, from 2 s to 5 s each, in a main phase of 10 s.
+/// Runs the `redis` system with a 10 s main phase. Each of the `faults` is active from 2 s to 5 s.
 pub(crate) fn run_with_faults(faults: Vec<Fault>) -> (Results, Recording) {
     let config = Config { nemesis: "none".into(), time_limit: Duration::from_secs(10), ..Config::default() };
     let mut case = generate_builtin_case(3, &config);
@@ -33,7 +34,8 @@ fn to_strings(names: &[&str]) -> Vec<String> {
     names.iter().map(|name| (*name).to_owned()).collect()
 }
 
-/// The share of operations at `node` that were answered, of those invoked between two times, in percent.
+/// Returns the percentage of operations that succeeded, among the operations invoked on `node` between `from_ms` and
+/// `to_ms`.
 fn success_percent(recording: &Recording, node: &str, from_ms: u64, to_ms: u64) -> usize {
     let window = Duration::from_millis(from_ms)..Duration::from_millis(to_ms);
     let (mut invoked_count, mut ok_count, mut pending) = (0, 0, Vec::new());
@@ -50,7 +52,8 @@ fn success_percent(recording: &Recording, node: &str, from_ms: u64, to_ms: u64) 
     100 * ok_count / invoked_count
 }
 
-/// `fault` hits `effect_name`, and a second after its heal every node answers again.
+/// Asserts that `fault` increments the effect counter `effect_name`, and that every node serves requests again shortly
+/// after the fault heals.
 fn assert_takes_effect_and_heals(fault: Fault, effect_name: &str) {
     let description = fault.to_string();
     let (results, recording) = run_with_faults(vec![fault]);
@@ -211,7 +214,8 @@ fn disk_that_ignores_fsync_loses_data_on_power_loss() {
     assert_eq!(results.overall, judge::Overall::Invalid);
 }
 
-/// The run of `system` with a power loss at n2 from 2 s to 5 s that waits for a sync.
+/// Runs `system` with a power loss on n2 that is scheduled from 2 s to 5 s. The start of the fault is delayed until a
+/// sync is in progress.
 fn run_with_mid_sync_power_loss(system: &str, workload: &str) -> (Results, Recording) {
     let config = Config {
         system: system.into(),
@@ -239,7 +243,7 @@ fn mid_sync_fault_interrupts_a_sync_or_starts_halfway_and_ends_on_schedule() {
     let nemesis_log_lines: Vec<&str> = recording.log.lines().filter(|line| line.contains("nemesis: ")).collect();
     assert!(nemesis_log_lines[1].trim_start().starts_with("5.000s"), "{nemesis_log_lines:?}");
     assert!(success_percent(&recording, "n2", 6500, 10_000) > 90);
-    // These nodes keep everything in Redis.
+    // These nodes store all of their data in Redis, so n2 never syncs.
     let (results, _) = run_with_mid_sync_power_loss("redis", "register");
     assert_eq!(results.effects[0].hits.get("syncs interrupted"), None);
     assert_eq!(results.effects[0].window_ms, (3500, 5000));
@@ -314,7 +318,8 @@ fn system_declares_a_leader_exactly_when_it_has_a_leader() {
     }
 }
 
-/// The plan of `seed` for `redis` with this nemesis.
+/// Generates the case for `seed` with the `redis` system and the given nemesis. `configure` can modify the config
+/// first.
 pub(crate) fn generate_case_with(seed: u64, nemesis: &str, configure: impl Fn(&mut Config)) -> Case {
     let mut config = Config { nemesis: nemesis.into(), time_limit: Duration::from_secs(10), ..Config::default() };
     configure(&mut config);
@@ -352,7 +357,8 @@ fn swarm_is_deterministic_and_has_no_false_positives() {
     }
 }
 
-/// A run of `raft` that must be valid, whose faults must nearly all have hit; and how often a node of it began to lead.
+/// Runs `raft` under `nemesis`, and asserts that the run is valid and that at least 80% of the faults had an effect.
+/// Returns the results and the number of times that a node became leader.
 fn run_and_count_elections(nemesis: &str) -> (Results, usize) {
     let case = generate_case_with(1, nemesis, |config| {
         (config.system, config.time_limit) = ("raft".into(), Duration::from_secs(20));

@@ -1,5 +1,5 @@
-//! A capsule from a stranger is data: what it asks for too much is refused in one line that names the file and the
-//! reason, before anything starts, and nothing is written.
+//! Tests that capsules are treated as untrusted input. A capsule that exceeds the limits is rejected before anything
+//! runs or is written. The error is a single line that names the file and the reason.
 
 use std::fs;
 
@@ -7,7 +7,7 @@ use netsplit::capsule::resolve_latest;
 
 use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 
-/// A capsule that can be run.
+/// Returns the JSON text of a valid capsule.
 fn valid_capsule() -> String {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let base_args = ["run", "--workload", "claim", "--nemesis", "partition,crash"];
@@ -16,7 +16,8 @@ fn valid_capsule() -> String {
     fs::read_to_string(resolve_latest(&dir.path().join("runs/latest/capsule.json"))).expect("a capsule was written")
 }
 
-/// How `command` refuses a capsule with this content.
+/// Runs `command` on a capsule with the given content, asserts that the capsule is rejected cleanly, and returns the
+/// error message.
 fn rejection_message(command: &str, content: &[u8]) -> String {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     fs::write(dir.path().join("bad.json"), content).expect("the directory is writable");
@@ -27,7 +28,8 @@ fn rejection_message(command: &str, content: &[u8]) -> String {
     stderr
 }
 
-/// The capsule with another value at `pointer`.
+/// Returns a copy of the capsule `capsule_json` in which the value at the JSON pointer `pointer` is replaced with
+/// `value`.
 fn with_value(capsule_json: &str, pointer: &str, value: serde_json::Value) -> Vec<u8> {
     let mut capsule: serde_json::Value = serde_json::from_str(capsule_json).expect("it is JSON");
     *capsule.pointer_mut(pointer).unwrap_or_else(|| panic!("no {pointer}")) = value;
@@ -92,7 +94,7 @@ fn many_timed_out_final_reads_are_reported_as_a_recovery_failure() {
     let reads = vec![capsule["plan"]["finale"][0].clone(); 1200];
     capsule["plan"]["finale"] = json!(reads);
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
-    // No answer comes as soon as that, and each read is tried at least once.
+    // No response can arrive within 1 ms, and each read is attempted at least once.
     capsule["plan"]["deadline_ms"] = json!(1);
     fs::write(dir.path().join("long.json"), capsule.to_string()).expect("the directory is writable");
     let stdout = run_expecting_exit(3, netsplit().args(["explain", "long.json"]).current_dir(dir.path())).stdout;

@@ -1,5 +1,5 @@
-//! A folder of results from a stranger is read as what it says, and never makes a command panic: not the one that reads it, and
-//! not one that only lists it among others.
+//! Tests that run directories are treated as untrusted input. A malformed directory must not cause a panic, either in a
+//! command that reads the run or in a command that only lists it in an index.
 
 use std::fs;
 use std::path::Path;
@@ -8,13 +8,13 @@ use netsplit::capsule::resolve_latest;
 
 use crate::program::{netsplit, run_expecting_exit};
 
-/// Makes a short run in `runs/latest` of the folder.
+/// Performs a short run, which is saved as `runs/latest` under `dir`.
 fn create_run(dir: &Path) {
     let arguments = ["run", "--time-limit", "1s", "--nemesis", "none", "--out", "runs"];
     run_expecting_exit(0, netsplit().args(arguments).current_dir(dir));
 }
 
-/// The file of the run with another value at `pointer`.
+/// Replaces the value at the JSON pointer `pointer` in `file`.
 fn set_json_value(file: &Path, pointer: &str, value: serde_json::Value) {
     let mut json: serde_json::Value =
         serde_json::from_str(&fs::read_to_string(file).expect("it was written")).expect("it is JSON");
@@ -31,7 +31,7 @@ fn huge_counts_do_not_overflow() {
         set_json_value(&results_path, pointer, u64::MAX.into());
         run_expecting_exit(0, netsplit().args(["explain", "runs/latest"]).current_dir(dir.path()));
     }
-    // Another run lists this one beside itself.
+    // A second run rebuilds the index, which includes the modified run.
     let second_run_args = ["run", "--time-limit", "1s", "--nemesis", "none", "--seed", "1", "--workload", "register"];
     run_expecting_exit(0, netsplit().args(second_run_args).args(["--out", "runs"]).current_dir(dir.path()));
 }

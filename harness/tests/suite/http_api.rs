@@ -1,4 +1,4 @@
-//! The shortener's HTTP interface, line by line, on every variant: a table, and one function that plays it.
+//! Table-driven tests of the link shortener's HTTP API, run against every variant.
 
 use netsplit::registry::{Registry, SYSTEMS};
 use netsplit_systems::shortener::code;
@@ -6,7 +6,7 @@ use netsplit_systems::system::{Claim, Level, Offer, System};
 
 use super::cluster::{HttpResponse, NODES, TestCluster, run_scenario};
 
-/// A request, what a variant must offer for it, and the answer: status, body, and a header that it must have.
+/// A request, the feature that a variant needs in order to serve it, and the expected response.
 struct ApiCase {
     required_feature: Offer,
     method: &'static str,
@@ -15,6 +15,7 @@ struct ApiCase {
     form: &'static str,
     status: u16,
     body: ExpectedBody,
+    /// The name and value of a header that the response must have.
     expected_header: Option<(&'static str, &'static str)>,
 }
 
@@ -47,12 +48,12 @@ impl ApiCase {
     }
 }
 
-/// Two urls with one code, `6GKUHg`.
+/// Forms with two URLs that hash to the same short code, `6GKUHg`.
 const COLLIDING_URLS: [&str; 2] = ["url=https://example.com/54605", "url=https://example.com/69454"];
 
-/// Played from top to bottom at one node.
+/// The test cases. The requests are sent to a single node in order, so a row can depend on earlier rows.
 const API_CASES: &[ApiCase] = &[
-    // create, and follow
+    // Creating and following links.
     row(Offer::Links, "GET", "/UNCc6Q", "", 404, Equals("Not Found")),
     row(Offer::Links, "POST", "/", "url=https://example.com", 201, Equals("UNCc6Q"))
         .expect_header("location", "http://n2/UNCc6Q"),
@@ -71,11 +72,11 @@ const API_CASES: &[ApiCase] = &[
     row(Offer::Links, "POST", "/", "url=https://example.com/a b", 422, Contains("percent-encoded")),
     row(Offer::Links, "POST", "/", "url=https://example.com/%0d%0aSet-Cookie:x", 422, Contains("percent-encoded")),
     row(Offer::Links, "POST", "/", "url=https://example.com/%3Ea", 422, Contains("percent-encoded")),
-    // two urls with one code
+    // Short code collisions.
     row(Offer::Links, "POST", "/", COLLIDING_URLS[0], 201, Equals("6GKUHg")),
     row(Offer::Links, "POST", "/", COLLIDING_URLS[1], 409, Equals("https://example.com/54605")),
     row(Offer::Links, "GET", "/6GKUHg", "", 302, Equals("https://example.com/54605")),
-    // re-target
+    // Retargeting a link.
     row(Offer::Retarget, "PUT", "/UNCc6Q", "url=https://two.example", 200, Equals("https://two.example")),
     row(Offer::Retarget, "GET", "/UNCc6Q", "", 302, Equals("https://two.example"))
         .expect_header("location", "https://two.example"),
@@ -87,7 +88,7 @@ const API_CASES: &[ApiCase] = &[
     row(Offer::Retarget, "PUT", "/UNCc6Q", "", 422, Contains("form")),
     row(Offer::Retarget, "PUT", "/UNCc6Q", "url=https://example.com", 200, Equals("https://example.com")),
     row(Offer::Retarget, "POST", "/", "url=https://example.com", 201, Equals("UNCc6Q")),
-    // claim
+    // Claiming an alias.
     row(Offer::Claim, "POST", "/", "url=https://one.example&alias=mine", 201, Equals("mine"))
         .expect_header("location", "http://n2/mine"),
     row(Offer::Claim, "POST", "/", "url=https://one.example&alias=mine", 409, Equals("https://one.example")),
@@ -98,7 +99,7 @@ const API_CASES: &[ApiCase] = &[
     row(Offer::Claim, "POST", "/", "url=https://one.example&alias=a/b", 422, Contains("alias")),
     row(Offer::Claim, "POST", "/", "url=https://one.example&alias=txn", 422, Contains("alias")),
     row(Offer::Claim, "GET", "/other", "", 404, Equals("Not Found")),
-    // compare and set
+    // Compare-and-set.
     row(Offer::CompareAndSet, "PUT", "/FcghcA", "url=https://two.example", 412, Equals("https://keathley.io"))
         .with_header("if-match", "\"https://one.example\""),
     row(Offer::CompareAndSet, "GET", "/FcghcA", "", 302, Equals("https://keathley.io")),
@@ -124,7 +125,7 @@ const API_CASES: &[ApiCase] = &[
     row(Offer::Retarget, "PUT", "/FcghcA", "url=https://two.example", 200, Equals("https://two.example"))
         .with_header("if-match", "*"),
     row(Offer::Retarget, "PUT", "/missing", "url=https://two.example", 412, Equals("")).with_header("if-match", "*"),
-    // counts
+    // Redirect counts.
     row(Offer::Count, "POST", "/", "url=https://counted.example", 201, Contains("")),
     row(Offer::Count, "HEAD", "/SaE7Rg", "", 302, Equals("")).expect_header("location", "https://counted.example"),
     row(Offer::Count, "GET", "/SaE7Rg/aggregates", "", 200, Equals("Redirects: 0")),
@@ -133,14 +134,14 @@ const API_CASES: &[ApiCase] = &[
     row(Offer::Count, "GET", "/SaE7Rg/aggregates", "", 200, Equals("Redirects: 2")),
     row(Offer::Count, "GET", "/never-there", "", 404, Equals("Not Found")),
     row(Offer::Count, "GET", "/never-there/aggregates", "", 200, Equals("Redirects: 0")),
-    // delete
+    // Deleting a link.
     row(Offer::Delete, "DELETE", "/6GKUHg", "", 204, Equals("")),
     row(Offer::Delete, "GET", "/6GKUHg", "", 404, Equals("Not Found")),
     row(Offer::Delete, "DELETE", "/6GKUHg", "", 404, Equals("Not Found")),
     row(Offer::Delete, "DELETE", "/never-there", "", 404, Equals("Not Found")),
     row(Offer::Delete, "POST", "/", COLLIDING_URLS[1], 201, Equals("6GKUHg")),
     row(Offer::Delete, "GET", "/6GKUHg", "", 302, Equals("https://example.com/69454")),
-    // transactions
+    // Transactions.
     row(
         Offer::Transactions,
         "POST",
@@ -170,7 +171,7 @@ const API_CASES: &[ApiCase] = &[
     ),
     row(Offer::Transactions, "POST", "/txn", r#"[["x","a",1]]"#, 422, Contains("micro-operation")),
     row(Offer::Transactions, "POST", "/txn", "{", 422, Contains("micro-operation")),
-    // locks
+    // Locks.
     row(Offer::Locks, "POST", "/locks/door", "", 200, Contains("")),
     row(Offer::Locks, "POST", "/locks/door", "", 409, Equals("held")),
     row(Offer::Locks, "DELETE", "/locks/door", "", 204, Equals("")),
@@ -178,7 +179,7 @@ const API_CASES: &[ApiCase] = &[
     row(Offer::Locks, "DELETE", "/locks/door", "", 412, Equals("")).with_header("if-match", "*"),
     row(Offer::Locks, "DELETE", "/locks/door", "", 422, Contains("double quotes")).with_header("if-match", "\"door\""),
     row(Offer::Locks, "POST", "/locks/door", "", 200, Contains("")),
-    // anything else
+    // Unknown paths and unsupported methods.
     row(Offer::Links, "GET", "/a/b", "", 404, Equals("oops")),
     row(Offer::Links, "GET", "/a/aggregates/b", "", 404, Equals("oops")),
     row(Offer::Links, "POST", "/a/b/c", "url=https://example.com", 404, Equals("oops")),
@@ -202,11 +203,12 @@ async fn send_request(cluster: &mut TestCluster, row: &ApiCase) -> HttpResponse 
     cluster.request("n2", row.method, row.path, &headers, row.form).await
 }
 
-/// Variants whose planted bug is to show what was there before: what they answer to a plain look-up or a count is no
-/// rule of the table.
+/// The buggy variants that deliberately serve stale reads. Their responses to lookups and count queries do not have to
+/// match the table.
 const STALE_READ_VARIANTS: &[&str] = &["redis-stale-cache", "raft-stale-read"];
 
-/// Whether the answer is the row's. A row that a variant can't serve is answered 501, whatever was asked.
+/// Returns whether the response is correct for `row`. A variant that lacks the required feature must respond with 501,
+/// unless the request is malformed.
 fn is_expected_response(system: &System, row: &ApiCase, response: &HttpResponse) -> bool {
     if !system.offers.contains(&row.required_feature) && row.status != 422 {
         let is_unsupported = response.body.contains("is not offered by this variant");
@@ -224,13 +226,14 @@ fn is_expected_response(system: &System, row: &ApiCase, response: &HttpResponse)
         && row.expected_header.is_none_or(|(name, value)| response.header(name) == value)
 }
 
-/// A row that asks for nothing of its own kind.
+/// Returns whether `row` only reads or creates a link, without using the feature that the row is listed under.
 fn is_read_or_setup(row: &ApiCase) -> bool {
     let is_read = ["GET", "HEAD"].contains(&row.method) && !row.path.ends_with("/aggregates");
     is_read || row.path == "/" && !row.form.contains("alias")
 }
 
-/// Rows that read what a variant could not do say nothing of it.
+/// Returns whether `row` applies to `system`. The read and setup rows of an unsupported feature are skipped, because
+/// they test nothing about that variant.
 fn applies_to(system: &System, row: &ApiCase) -> bool {
     system.offers.contains(&row.required_feature) || row.status == 422 || !is_read_or_setup(row)
 }
@@ -269,8 +272,8 @@ fn accepts_urls_up_to_2048_bytes() {
     assert!(over_limit.status == 422 && over_limit.body.contains("longer than 2048 bytes"), "{over_limit:?}");
 }
 
-/// Of a node that is cut off from everybody: whatever it can't serve now it answers 503, says whether it may still take effect,
-/// and says the same in the header.
+/// An isolated node responds with 503 to every request that it cannot serve. The body states whether the request may
+/// still take effect, and the `expected_suffix` header must agree with the body.
 #[test]
 fn isolated_node_reports_whether_a_failed_request_may_take_effect() {
     for system in shorteners() {
@@ -317,7 +320,8 @@ fn isolated_node_reports_whether_a_failed_request_may_take_effect() {
     }
 }
 
-/// A write whose answer from Redis is lost may still take effect, is said to, and does.
+/// If Redis does not respond to a write in time, the node must report that the write may still take effect. In this
+/// test, the write does take effect later.
 #[test]
 fn timed_out_write_reports_an_unknown_effect() {
     for name in ["redis", "redis-cache"] {
@@ -340,7 +344,8 @@ fn timed_out_write_reports_an_unknown_effect() {
     }
 }
 
-/// Of two claims of one alias on the two sides of a cut one wins, and the other is named beside it, at every node.
+/// When both sides of a partition claim the same alias, the later claim wins. After the partition heals, every node
+/// lists the losing URL as an alternate.
 #[test]
 fn losing_claim_is_listed_as_an_alternate() {
     for form in [["url=https://a.example&alias=mine", "url=https://b.example&alias=mine"], COLLIDING_URLS] {

@@ -1,4 +1,4 @@
-//! What the link shortener answered survives a power loss of everything.
+//! Tests that the link shortener's acknowledged writes survive a power loss on all hosts.
 
 use netsplit::registry::Registry;
 use netsplit_systems::shortener::code;
@@ -7,8 +7,9 @@ use netsplit_systems::system::{Offer, System};
 use crate::cluster::{NODES, run_scenario};
 use crate::http_api::shorteners;
 
-/// What a variant shows after all its hosts, Redis included, lost their power right after its answers: a link, one that was
-/// deleted, and how often the first was followed.
+/// Creates two links, follows one and deletes the other, and then immediately cuts power to all hosts, including Redis.
+/// After the restart, returns the status of the remaining link, the status of the deleted link, and the remaining
+/// link's redirect count.
 fn state_after_power_loss(system: &'static System) -> (u16, u16, String) {
     run_scenario(system, async move |cluster| {
         let (live_code, deleted_code) = (code("https://example.com"), code("https://keathley.io"));

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// What each folder or file at the top of `src` names of the others.
+/// Maps each top-level module in `src` to the other top-level modules that it imports.
 type Imports = BTreeMap<String, BTreeSet<String>>;
 
 fn list_files_recursively(dir: &Path) -> Vec<PathBuf> {
@@ -12,7 +12,7 @@ fn list_files_recursively(dir: &Path) -> Vec<PathBuf> {
     entries.flat_map(|path| if path.is_dir() { list_files_recursively(&path) } else { vec![path] }).collect()
 }
 
-/// The names after `crate::` in the code of a file, without its comments and tests.
+/// Returns the names that follow `crate::` in a source file, ignoring comments and tests.
 fn imported_modules(source: &str) -> BTreeSet<String> {
     let code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
     let lines = code.lines().filter(|line| !line.trim_start().starts_with("//"));
@@ -81,6 +81,7 @@ fn module_imports_have_no_cycles() {
     let (facade, core) = (import_graph("."), import_graph("core"));
     assert!(facade["cli"].contains("plan") && core["plan"].contains("deployment"), "{facade:?} {core:?}");
     for mut remaining in [facade, core, import_graph("programs"), import_graph("compare"), import_graph("testing")] {
+        // Repeatedly remove the modules that import no remaining module. If none can be removed, there is a cycle.
         while !remaining.is_empty() {
             let is_leaf = |imported: &BTreeSet<String>| !imported.iter().any(|name| remaining.contains_key(name));
             let leaves: Vec<String> =

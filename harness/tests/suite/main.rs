@@ -1,4 +1,6 @@
-//! The tests of the program and of whole runs, in one binary: linking each on its own would take longer than running them.
+//! Integration tests for the command-line program and for complete runs.
+//!
+//! The tests share one binary, because linking a binary for each file would take longer than running the tests.
 
 mod analyses;
 mod bad_input;

@@ -1,12 +1,12 @@
 //! Checks that the argument parser accepts every `netsplit` command in the shell blocks of the READMEs and the manual.
 //!
-//! The commands are not executed. Each one gets `--help` as its last option, so the parser checks the subcommand, the flags and their
-//! values, and then stops.
+//! The commands are not executed. `--help` is appended as the last option, so the parser validates the subcommand, the
+//! flags and their values, and then exits.
 
 use crate::markdown::{Page, handwritten_pages};
 use crate::program::{netsplit, run_to_completion};
 
-/// The ways in which the documentation starts netsplit.
+/// The command prefixes that the documentation uses to start netsplit.
 const COMMAND_PREFIXES: [&[&str]; 4] = [
     &["netsplit"],
     &["cargo", "run", "--"],
@@ -38,7 +38,7 @@ fn parse_error(arguments: &[String]) -> Option<String> {
     let options = arguments.iter().take_while(|word| *word != "--");
     let help = arguments.first().is_none_or(|command| command != "help").then_some("--help");
     let output = run_to_completion(netsplit().args(options).args(help).current_dir(&directory));
-    // The value of a shell variable is not known here.
+    // Ignore errors about shell variables, because their values are not known here.
     let rejects_variable = arguments.iter().any(|word| word.contains('$') && output.stderr.contains(word));
     (output.code != 0 && !rejects_variable).then_some(output.stderr)
 }

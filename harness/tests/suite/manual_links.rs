@@ -1,4 +1,5 @@
-//! Checks that the links in the documentation, and the references to the manual in source files, lead somewhere.
+//! Checks that links in the documentation, and references to the manual in source files, point to existing files and
+//! anchors.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,8 +1,8 @@
-//! `netsplit check-determinism`: two processes agree on a plan, unless something in it is no function of the plan.
+//! Tests `netsplit check-determinism`, which runs a plan in two processes and compares the results.
 
 use crate::program::{netsplit, run_expecting_exit};
 
-/// What is said by a run of a system that must end with `code`.
+/// Checks a system for determinism, asserts that the exit code is `code`, and returns the output.
 fn check_determinism(system: &str, seeds: &str, code: i32) -> String {
     let arguments = ["meta", "--system", system, "--time-limit", "5s", "--seed", seeds];
     run_expecting_exit(code, netsplit().args(arguments)).combined_output()

@@ -1,4 +1,5 @@
-//! Leaders, names and mail: what their claims do not say, or what only a whole run shows.
+//! Tests the leader election, name registry and mailbox systems for behavior that their guarantees do not cover or that
+//! only a full run can show.
 
 use std::time::Duration;
 
@@ -23,7 +24,7 @@ fn generate_case(system: &str, workload: &str, nemesis: &str, seed: u64) -> Case
     generate_builtin_case(seed, &config)
 }
 
-/// The history of a run that keeps what its system claims.
+/// Simulates a run, asserts that the verdict is valid, and returns the history.
 fn run_valid_history(system: &str, workload: &str, nemesis: &str, seed: u64) -> History {
     let case = generate_case(system, workload, nemesis, seed);
     let recording = simulate::run(&case).expect("nothing real is needed");
@@ -47,6 +48,7 @@ fn partition_causes_two_holders_in_the_available_registry_but_not_with_raft() {
     assert!(!has_two_holders("registry-raft"));
 }
 
+/// Runs the mailbox system under `nemesis` and returns its delivery statistics.
 fn delivery_stats(nemesis: &str) -> DeliveryStats {
     Mailbox.delivery_stats(&run_valid_history("mailbox", "mail", nemesis, 0)).expect("the history is well formed")
 }

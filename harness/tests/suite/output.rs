@@ -1,11 +1,12 @@
-//! Who listens: a program gets one JSON document a line of every command that tells results; a person can have less, or more.
+//! Tests the output modes. With `--format json`, commands print their results as one JSON document per line. With
+//! `--quiet`, only findings are printed.
 
 use netsplit::capsule::resolve_latest;
 use serde_json::Value;
 
 use crate::program::{netsplit, run_expecting_exit};
 
-/// The documents of a command that ends with this exit code.
+/// Runs a command with `--format json`, asserts that the exit code is `code`, and returns the parsed documents.
 fn run_json(arguments: &[&str], code: i32) -> Vec<Value> {
     let stdout = run_for_stdout(&[arguments, &["--format", "json"]].concat(), code);
     stdout.lines().map(|line| serde_json::from_str(line).unwrap_or_else(|error| panic!("{error}: {line}"))).collect()

@@ -1,4 +1,4 @@
-//! A server on turmoil's own sockets, alone in its cluster, as somebody else has written it: netsplit plays its clients.
+//! Tests a single-node, third-party-style server that uses turmoil's sockets directly. netsplit runs the clients.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -13,7 +13,8 @@ use turmoil::net::{TcpListener, TcpStream};
 
 const PORT: u16 = 9000;
 
-/// Answers a key and a number with the key's last number that is not 0.
+/// Serves requests that consist of a key and a number. A nonzero number is stored under the key. The response is the
+/// key's current number, or 0 if it has none.
 async fn serve() -> Result<(), NodeError> {
     let listener = TcpListener::bind(("0.0.0.0", PORT)).await?;
     let numbers: Rc<RefCell<BTreeMap<i64, i64>>> = Rc::default();
@@ -41,6 +42,7 @@ async fn send_request(node: &str, key: i64, number: i64) -> io::Result<i64> {
     stream.read_i64().await
 }
 
+/// A client for `serve`. The field is the request timeout.
 struct RegisterClient(Duration);
 
 impl Client for RegisterClient {

@@ -1,4 +1,4 @@
-//! A panic in node code is a finding, not an abort: the batch goes on, and the evidence says where it was.
+//! Tests that a panic in node code is reported as a finding, with its source location, and does not abort the batch.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! The exercises of the training course on ping-pong, with the exact numbers that every consumer must show.
+//! Tests the ping-pong exercises of the training course, including the exact counts that every consumer must report.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use netsplit_workloads::{Op, Planned};
 use crate::cluster::run_scenario_with_cookies;
 use crate::generate_builtin_case;
 
-/// A story of three nodes: what one client asks, and when what breaks.
+/// A scripted three-node scenario that consists of one client's requests and a fault schedule.
 struct Scenario {
     case: Case,
 }
@@ -36,7 +36,7 @@ impl Scenario {
         Scenario { case }
     }
 
-    /// At this time, pings once at each of these nodes.
+    /// Schedules one ping at each of `nodes` at time `at_ms`.
     fn ping(mut self, at_ms: u64, nodes: &[&str]) -> Scenario {
         for node in nodes {
             self.add_request(at_ms, node, Op::on(node, "add", &[]));
@@ -44,7 +44,7 @@ impl Scenario {
         self
     }
 
-    /// At this time, asks every node for its total.
+    /// Schedules a read of every node's total at time `at_ms`.
     fn read_totals(mut self, at_ms: u64) -> Scenario {
         for node in ["n1", "n2", "n3"] {
             self.add_request(at_ms, node, Op::new::<&str>("total", []));
@@ -62,7 +62,7 @@ impl Scenario {
         self
     }
 
-    /// Cuts n1 from n2; n3 reaches both.
+    /// Partitions n1 from n2. Node n3 can still reach both.
     fn partition(self, at_ms: u64, until_ms: u64) -> Scenario {
         let sides = vec![vec!["n1".to_owned()], vec!["n2".to_owned()]];
         self.with_fault(at_ms, until_ms, Fault::Cut { kind: CutKind::Drop, sides })
@@ -79,7 +79,7 @@ impl Scenario {
         recording
     }
 
-    /// What the asked nodes answered to `f`, in order.
+    /// Runs the scenario and returns the results of the successful `f` operations, in order.
     fn run_for_responses(&self, f: &str) -> Vec<Value> {
         let responses = self.simulate().history.events.into_iter().filter(|event| {
             matches!(event.process, Actor::Process(_)) && event.kind == Kind::Ok && event.f.as_ref() == f
@@ -87,7 +87,7 @@ impl Scenario {
         responses.map(|event| event.value).collect()
     }
 
-    /// The totals of n1, n2 and n3, each time that they were asked for.
+    /// Runs the scenario and returns the totals of n1, n2 and n3 for each round of reads.
     fn run_for_totals(&self) -> Vec<Vec<i64>> {
         let totals: Vec<i64> = self.run_for_responses("total").iter().filter_map(Value::as_int).collect();
         totals.chunks(3).map(<[i64]>::to_vec).collect()
@@ -126,7 +126,8 @@ fn p3_restarted_consumer_recovers_its_counts_from_the_producers() {
     assert_eq!(scenario.crash(2000, 2500, "n3").read_totals(3500).run_for_totals(), [[2, 2, 2], [2, 2, 2]]);
 }
 
-/// Until the heal of P4: one ping each at n1 and n2, a cut between them, one more ping each.
+/// Returns exercise P4 up to the point where the partition heals: one ping each at n1 and n2, a partition between them,
+/// and one more ping each.
 fn partition_scenario(system: &str) -> Scenario {
     let scenario = Scenario::new(system).ping(1000, &["n1", "n2"]).read_totals(1500);
     scenario.partition(2000, 6000).ping(3000, &["n1", "n2"]).read_totals(4500)
@@ -158,8 +159,9 @@ fn producer_crash_during_a_partition_keeps_a_durable_count() {
         partition_scenario(system).crash(4600, 4900, "n1").ping(5500, &["n1"]).read_totals(7500).run_for_totals()
     };
     assert_eq!(totals_for_system("ping-pong"), [[2, 2, 2], [3, 3, 4], [5, 5, 5]]);
-    // Its third ping is its first again. Its own consumer forgot that there were two before; n3 hides it behind them,
-    // and n2, cut off since the first, saw one and sees one.
+    // After the restart, n1 numbers its third ping as 1. The consumer on n1 has forgotten the two earlier pings. Node
+    // n3 keeps the higher count of 2. Node n2 has been partitioned from n1 since the first ping, so its count for n1
+    // stays at 1.
     assert_eq!(totals_for_system("ping-pong-volatile"), [[2, 2, 2], [3, 3, 4], [3, 3, 4]]);
 }
 
@@ -170,17 +172,17 @@ fn producer_count_survives_a_crash_only_if_it_is_durable() {
         scenario.crash(2000, 2500, "n1").ping(3500, &["n1"]).read_totals(4500).run_for_totals()
     };
     assert_eq!(totals_for_system("ping-pong"), [[2, 2, 2], [3, 3, 3]]);
-    // The new count is 1, and whoever remembers 2 keeps it: the ping is lost.
+    // The restarted producer's count is 1. Consumers that have already seen 2 keep that count, so the ping is lost.
     assert_eq!(totals_for_system("ping-pong-volatile"), [[2, 2, 2], [1, 2, 2]]);
 }
 
 #[test]
 fn node_that_restarts_while_its_seed_node_is_down_is_found_by_its_peers() {
-    // n1 is everybody's seed.
+    // n1 is the seed node of the whole cluster.
     let scenario = Scenario::new("ping-pong").ping(1000, ALL_NODES).read_totals(1500).crash(2000, 5000, "n1");
     let totals =
         scenario.crash(2500, 3000, "n3").ping(4000, &["n3"]).read_totals(4800).read_totals(7000).run_for_totals();
-    // Nobody tells n3 of n1's ping before n1 is back; n1 itself does not answer.
+    // n3 does not learn about n1's ping until n1 restarts. n1 does not respond to the first read while it is down.
     assert_eq!(totals.concat(), [3, 3, 3, 4, 3, 4, 4, 4]);
 }
 

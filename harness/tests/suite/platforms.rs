@@ -1,4 +1,5 @@
-//! Behavior that depends on the platform: the error for real programs, and the portable form of `latest`.
+//! Tests platform-dependent behavior: the error when real programs are unsupported, and the form of `latest` that needs
+//! no symbolic link.
 
 use std::fs;
 

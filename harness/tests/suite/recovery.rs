@@ -1,4 +1,4 @@
-//! After the heal every node answers again, or is named as stuck.
+//! Tests that every node either responds again after the faults end or is reported as having failed to recover.
 
 use std::time::Duration;
 
@@ -23,7 +23,8 @@ fn crash_loop_after_a_bit_flip_is_a_recovery_failure() {
 #[test]
 fn dead_connections_during_late_final_reads_are_not_a_recovery_failure() {
     let mut case = generate_case_with(1, "none", |_| ());
-    // All clients have connections to n5 from before, and next use them when the time for recovery is over.
+    // Every client has a connection to n5 from before the power loss, and does not use it again until the recovery
+    // timeout has expired.
     case.plan.schedule = vec![Step {
         id: 0,
         at_ms: case.length_ms - 600,

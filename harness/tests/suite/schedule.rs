@@ -1,4 +1,4 @@
-//! `netsplit plan`, and `netsplit run --schedule` with what it prints.
+//! Tests `netsplit plan`, and `netsplit run --schedule` with the schedule that `netsplit plan` prints.
 
 use std::fs;
 use std::path::Path;
@@ -9,7 +9,7 @@ fn run_for_stdout(arguments: &[&str]) -> String {
     run_expecting_exit(0, netsplit().args(arguments)).stdout
 }
 
-/// The field of the plan in a JSON file, or in a capsule's.
+/// Returns the value at the JSON `pointer` in a plan or a capsule.
 fn json_field(json: &str, pointer: &str) -> serde_json::Value {
     let json: serde_json::Value = serde_json::from_str(json).expect("it is JSON");
     json.pointer(pointer).expect("the plan has it").clone()

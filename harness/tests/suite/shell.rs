@@ -1,10 +1,10 @@
-//! What shells, `man` and a newcomer ask of the program.
+//! Tests shell completions, the man page, and the commands that new users start with: `doctor`, `list` and `new`.
 
 use std::path::Path;
 
 use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 
-/// What a command says that must end well.
+/// Runs a command that must succeed and returns its stdout.
 fn run_for_stdout(arguments: &[&str]) -> String {
     run_expecting_exit(0, netsplit().args(arguments)).stdout
 }
@@ -17,7 +17,7 @@ fn completions_and_man_page_cover_every_command() {
         command_list.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next()).collect();
     assert!(commands.len() >= 21 && commands.contains(&"planted-bugs"), "{help}");
     let scripts = ["bash", "zsh", "fish"].map(|shell| (shell, run_for_stdout(&["completions", shell])));
-    // roff escapes hyphens.
+    // The roff format escapes hyphens.
     let man = run_for_stdout(&["man"]).replace("\\-", "-");
     for command in commands {
         for (shell, script) in &scripts {

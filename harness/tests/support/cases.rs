@@ -4,7 +4,7 @@ use netsplit::plan::Config;
 use netsplit::plan::case::Case;
 use netsplit::registry::Registry;
 
-/// The case of `seed`, with names that netsplit brings.
+/// Generates the case for `seed` using the built-in registry.
 pub(crate) fn generate_builtin_case(seed: u64, config: &Config) -> Case {
     Case::generate(seed, config, &Registry::builtin()).expect("the names are known")
 }

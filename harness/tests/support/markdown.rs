@@ -3,7 +3,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Paths that are not written by hand, relative to the repository. In `results/`, only [`HANDWRITTEN_RESULTS`] are.
+/// Generated paths, relative to the repository root. [`HANDWRITTEN_RESULTS`] lists the handwritten exceptions in
+/// `results/`.
 const GENERATED_PATHS: [&str; 2] = [".git", "results"];
 
 const HANDWRITTEN_RESULTS: [&str; 2] = ["results/README.md", "results/analyses"];

@@ -1,16 +1,16 @@
-//! The program as a person runs it: what it printed, and the code that it ended with.
+//! Runs the `netsplit` binary and captures its output and exit code.
 
 use std::process::Command;
 
-/// Where cargo put the program.
+/// The path of the `netsplit` binary that Cargo built.
 pub(crate) const NETSPLIT_BINARY: &str = env!("CARGO_BIN_EXE_netsplit");
 
-/// The program, without arguments yet.
+/// Returns a command that runs the `netsplit` binary, with no arguments.
 pub(crate) fn netsplit() -> Command {
     Command::new(NETSPLIT_BINARY)
 }
 
-/// How a command ended, and what it printed.
+/// The exit code and the output of a finished command.
 pub(crate) struct CommandOutput {
     pub(crate) code: i32,
     pub(crate) stdout: String,
@@ -18,13 +18,13 @@ pub(crate) struct CommandOutput {
 }
 
 impl CommandOutput {
-    /// What it printed on both, standard output first.
+    /// Returns stdout followed by stderr.
     pub(crate) fn combined_output(&self) -> String {
         format!("{}{}", self.stdout, self.stderr)
     }
 }
 
-/// Runs a command, with nothing to read, to its end.
+/// Runs a command to completion with no input on stdin. Panics if the command is killed by a signal.
 #[track_caller]
 pub(crate) fn run_to_completion(command: &mut Command) -> CommandOutput {
     let output = command.output().expect("the program starts");
@@ -36,7 +36,7 @@ pub(crate) fn run_to_completion(command: &mut Command) -> CommandOutput {
     CommandOutput { code, stdout, stderr }
 }
 
-/// Runs a command that must end with `code`.
+/// Runs a command to completion and asserts that its exit code is `code`.
 #[track_caller]
 pub(crate) fn run_expecting_exit(code: i32, command: &mut Command) -> CommandOutput {
     let result = run_to_completion(command);

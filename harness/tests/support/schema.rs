@@ -1,21 +1,23 @@
-//! A JSON value against a JSON schema (draft 2020-12), as far as our own schema uses it; a keyword beyond that is a panic, so
-//! that none is silently not checked.
+//! Validates JSON values against the subset of JSON Schema (draft 2020-12) that netsplit's schemas use. An unsupported
+//! keyword causes a panic, so no constraint is silently ignored.
 
 use serde_json::Value;
 
-/// What is wrong, with its place; empty if nothing is.
+/// Returns the schema violations in `value`, each with its JSON path. The result is empty if the value is valid.
 pub(crate) fn validation_errors(value: &Value, schema: &Value) -> Vec<String> {
     let mut errors = Vec::new();
     validate(value, schema, schema, "", &mut errors);
     errors
 }
 
+/// Validates `value` against the subschema `subschema` and appends any violations to `errors`. `value_path` is the JSON
+/// path of `value`.
 fn validate(value: &Value, subschema: &Value, root_schema: &Value, value_path: &str, errors: &mut Vec<String>) {
     for (keyword, constraint) in subschema.as_object().expect("a schema is an object") {
         let is_valid = match keyword.as_str() {
             "$schema" | "$id" | "$defs" | "title" | "description" | "default" | "deprecated" => true,
             "additionalProperties" => {
-                // `false` is checked together with `properties`.
+                // The `properties` arm handles `additionalProperties: false`.
                 let additional_properties = value.as_object().into_iter().flatten().filter(|_| constraint.is_object());
                 for (name, nested) in
                     additional_properties.filter(|(name, _)| subschema["properties"].get(name).is_none())
@@ -55,7 +57,8 @@ fn validate(value: &Value, subschema: &Value, root_schema: &Value, value_path: &
                 .expect("a list")
                 .iter()
                 .all(|name| value.get(name.as_str().expect("a name")).is_some()),
-            // The patterns describe names and durations, which the program itself checks.
+            // The patterns describe names and durations, which netsplit validates itself, so only check for a nonempty
+            // string.
             "pattern" => value.as_str().is_some_and(|text| !text.is_empty()),
             "properties" => {
                 for (name, nested) in value.as_object().into_iter().flatten() {

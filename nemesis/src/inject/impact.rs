@@ -1,4 +1,4 @@
-//! What the faults of a run hit, as far as the injector sees it: whom, and how much.
+//! Records which hosts each fault affected and how often, as observed by the injector.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -6,23 +6,23 @@ use std::rc::Rc;
 
 use crate::{DiskFaultKind, Fault, MessageFault};
 
-/// What one step of a schedule hit.
+/// The observed effect of one step of a schedule.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FaultImpact {
-    /// When it began, in milliseconds; `None` if it never did.
+    /// The time at which the step began, in milliseconds, or `None` if it never began.
     pub begun_ms: Option<u64>,
-    /// The hosts that it aimed at; a leader by its name.
+    /// The hosts that the step targeted. A leader target is resolved to a host name.
     pub hosts: Vec<String>,
-    /// What it hit, in words, and how often.
+    /// The number of times each effect occurred, keyed by a label such as `messages lost`.
     pub counts: BTreeMap<&'static str, u64>,
 }
 
-/// The impacts of all steps of a run, by the steps' ids; clones are the same.
+/// The impacts of all steps of a run, keyed by step ID. Clones share the same data.
 #[derive(Clone, Debug, Default)]
 pub struct FaultImpacts(Rc<RefCell<BTreeMap<u32, FaultImpact>>>);
 
 impl FaultImpacts {
-    /// Takes them out.
+    /// Removes and returns all recorded impacts.
     pub fn take(&self) -> BTreeMap<u32, FaultImpact> {
         self.0.take()
     }
@@ -42,7 +42,7 @@ impl FaultImpacts {
     }
 }
 
-/// What a fault does to single messages; `None` if nothing does.
+/// Returns the counter label for a fault that acts on individual messages, or `None` for other faults.
 pub(super) fn message_fault_label(fault: &Fault) -> Option<&'static str> {
     match fault {
         Fault::Weather { mishap: MessageFault::Loss, .. } => Some("messages lost"),

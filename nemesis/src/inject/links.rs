@@ -1,4 +1,4 @@
-//! What faults mean on the links of turmoil's network.
+//! Applies network faults to the links of turmoil's network.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use turmoil::Sim;
 use super::state::{Flow, State};
 use crate::CutKind;
 
-/// The links as they were set last.
+/// The most recently applied state of each link.
 pub(super) struct Links {
     latencies: BTreeMap<(String, String), u64>,
     flows: BTreeMap<(String, String), Flow>,
@@ -21,7 +21,8 @@ impl Links {
         Links { latencies, flows: BTreeMap::new(), delays: BTreeMap::new() }
     }
 
-    /// Brings the link of `a` and `b` in line with the state. Says whether a cut ended with that which had lost messages.
+    /// Updates the link between `a` and `b` to match `state`. Returns `true` if this update healed a partition that was
+    /// dropping messages.
     pub(super) fn apply_state(&mut self, sim: &Sim<'_>, state: &State, a: &str, b: &str) -> bool {
         let link = link_key(a, b);
         let flow = state.flow(&link.0, &link.1);
@@ -37,20 +38,21 @@ impl Links {
         previous.iter().zip(&flow).any(|(previous, current)| is_dropping(previous) && !is_dropping(current))
     }
 
-    /// Whatever is sent between `a` and `b` before [`Links::unsilence`] never arrives. What is under way already does:
-    /// a machine that dies takes nothing back. A cut would. (A stall that begins later on the same link would let it
-    /// arrive when it ends.)
+    /// Prevents delivery of everything sent between `a` and `b` until [`Links::unsilence`] is called.
+    ///
+    /// Messages that are already in flight still arrive, as they do when a real machine dies. A partition would drop
+    /// them. One limitation: if the link stalls later, the silenced messages are delivered when that stall ends.
     pub(super) fn silence(&self, sim: &Sim<'_>, a: &str, b: &str) {
         self.set_delay(sim, &link_key(a, b), NEVER_MS);
     }
 
-    /// The end of [`Links::silence`].
+    /// Restores normal delivery after [`Links::silence`].
     pub(super) fn unsilence(&self, sim: &Sim<'_>, a: &str, b: &str) {
         let link = link_key(a, b);
         self.set_delay(sim, &link, self.delays.get(&link).copied().unwrap_or_default());
     }
 
-    /// Delays what is sent on a link from now on.
+    /// Sets the extra latency for messages that are sent on the link from now on.
     fn set_delay(&self, sim: &Sim<'_>, link: &(String, String), delay_ms: u64) {
         if let Some(latency_ms) = self.latencies.get(link) {
             sim.set_link_latency(link.0.as_str(), link.1.as_str(), Duration::from_millis(latency_ms + delay_ms));
@@ -58,11 +60,13 @@ impl Links {
     }
 }
 
-/// Longer than any run: a year.
+/// A delay of one year, which is longer than any run.
 const NEVER_MS: u64 = 365 * 24 * 60 * 60 * 1000;
 
-/// What waits on a link is let go first, which does nothing before the next step: if the link stalls again, it waits again; if it
-/// drops, it is lost.
+/// Applies `flow` to the link between `a` and `b`.
+///
+/// Held messages are released first, which has no effect until the next simulation step. They are held again if the
+/// link still stalls, and lost if the link now drops.
 fn set_flow(sim: &Sim<'_>, a: &str, b: &str, flow: Flow) {
     sim.release(a, b);
     let [forward, backward] = flow;

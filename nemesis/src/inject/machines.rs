@@ -1,4 +1,4 @@
-//! The machines that faults are done to, as the nemesis sees them.
+//! The interface through which the nemesis injects faults into machines.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -9,66 +9,70 @@ use netsplit_runtime::node::clock::Clock;
 use netsplit_runtime::node::disk::SimulatedDisk;
 use netsplit_runtime::node::pause::PauseGate;
 
-/// What is under a host's process, and outlives it.
+/// The parts of a host that outlive its process.
 #[derive(Clone, Debug, Default)]
 pub struct Machine {
-    /// Its disk.
+    /// The host's disk.
     pub disk: SimulatedDisk,
-    /// Its wall clock.
+    /// The host's wall clock.
     pub clock: Clock,
-    /// What stops and continues its process.
+    /// The gate that pauses and resumes the host's process.
     pub pause_gate: PauseGate,
-    /// The threads of its program, if it has more than one.
+    /// The thread scheduling controls, for a multithreaded program.
     pub threads: Threads,
 }
 
-/// The threads of a real program; clones are the same. Whoever runs them looks here between two steps.
+/// Controls the thread scheduling of a real program. The scheduler reads this state between simulation steps. Clones
+/// share the same state.
 #[derive(Clone, Debug, Default)]
 pub struct Threads(Rc<Cell<Option<u32>>>, Rc<Cell<u64>>);
 
 impl Threads {
-    /// Lets them run in the order of this number, or in the usual one.
+    /// Sets the seed for the thread order, or restores the default order if `seed` is `None`.
     pub fn set_order(&self, seed: Option<u32>) {
         self.0.set(seed);
     }
 
-    /// The order in which they are to run, if it is not the usual one.
+    /// Returns the seed for the thread order, or `None` for the default order.
     pub fn current_order(&self) -> Option<u32> {
         self.0.get()
     }
 
-    /// Some were held up so many times.
+    /// Adds `count` to the count of thread stalls.
     pub fn record_stalls(&self, count: u64) {
         self.1.set(self.1.get() + count);
     }
 
-    /// How often they were held up since the last call.
+    /// Returns the number of thread stalls since the previous call.
     pub fn take_stalls(&self) -> u64 {
         self.1.take()
     }
 }
 
-/// The machines of a run.
+/// The machines of a run, as seen by the injector.
 pub trait Machines {
-    /// The machine of this host; `None` if the host is not the system's.
+    /// Returns the machine of `host`, or `None` if the host is not part of the system under test.
     fn machine(&self, host: &str) -> Option<&Machine>;
-    /// The conditions on all links.
+    /// Returns the network conditions of all links.
     fn link_conditions(&self) -> &LinkConditions;
-    /// The node that says that it leads.
+    /// Returns the node that currently claims to be the leader.
     fn leader(&self) -> Option<String>;
-    /// The process on `host` is dead; the machine's memory and disk are as they were.
+    /// Called after the process on `host` is killed. The machine's memory and disk are unchanged.
     fn crashed(&mut self, host: &str);
-    /// What the machine's disk has not synced is gone, but for so many thousandths of each file's unsynced bytes, from their
-    /// beginning. Returns how many bytes are gone.
+    /// Discards the unsynced data on the host's disk, except for the first `torn_permille` thousandths of each file's
+    /// unsynced bytes. Returns the number of bytes lost.
     fn lost_power(&mut self, host: &str, torn_permille: u16) -> u64;
-    /// All that the machine's disk held is gone. Returns how many bytes that were.
+    /// Erases the host's disk. Returns the number of bytes lost.
     fn forgot(&mut self, host: &str) -> u64;
-    /// Flips one bit of what the machine's disk holds, at this thousandth of all its bytes; `false` if it holds nothing.
+    /// Flips one bit on the host's disk, at the position `at_permille` thousandths into its data. Returns `false` if
+    /// the disk is empty.
     fn flip_bit(&mut self, host: &str, at_permille: u16, bit: u8) -> bool {
         self.machine(host).is_some_and(|machine| machine.disk.flip_bit(at_permille, bit))
     }
-    /// A cut between `a` and `b` that lost messages is over. Connections that stood across it are dead, and their hosts find out now.
+    /// Called when a partition that dropped messages between `a` and `b` heals. Connections that crossed the partition
+    /// are broken, and both hosts detect that now.
     fn reconnected(&mut self, _a: &str, _b: &str) {}
-    /// The link from one host to another is narrow no more: what queued on it leaves now, and takes `delay` longer than usual.
+    /// Called when the bandwidth limit from one host to another is lifted. Queued messages are sent now, and take
+    /// `delay` longer than usual.
     fn widened(&mut self, _from: &str, _to: &str, _delay: Duration) {}
 }

@@ -1,8 +1,9 @@
 //! Injects faults into a running simulation, and heals them.
 //!
-//! turmoil's primitives act on hosts and pairs of hosts and know nothing of one another. So the injector keeps the set of all
-//! faults in force, works out what all of them together mean ([`state`]), and sets every link, process, clock and disk that a
-//! fault touches to that whenever the fault comes or goes. A link that two cuts share heals with the later one.
+//! turmoil's primitives act on single hosts or pairs of hosts and do not compose. The injector therefore tracks all
+//! active faults and computes their combined effect (see [`state`]). Whenever a fault starts or ends, the injector
+//! reapplies the combined effect to every link, process, clock and disk that the fault touches. For example, a link
+//! that is part of two partitions heals only when the later partition ends.
 
 mod impact;
 mod links;
@@ -23,7 +24,7 @@ use state::{ActiveFault, State};
 #[doc(hidden)]
 pub use crate::compat::inject_aliases::*;
 
-/// Injects and heals the steps of a schedule, and knows which faults are in force.
+/// Injects and heals the steps of a schedule, and tracks the active faults.
 pub struct Injector<M> {
     machines: M,
     cluster: Cluster,
@@ -33,8 +34,8 @@ pub struct Injector<M> {
 }
 
 impl<M: Machines> Injector<M> {
-    /// Nothing is broken. `latencies` are the plan's, in milliseconds, for every two hosts that have one; what the faults hit is
-    /// noted in `impacts`.
+    /// Creates an injector with no active faults. `latencies` holds the plan's base latency for each link, in
+    /// milliseconds. The effects of faults are recorded in `impacts`.
     pub fn new(
         cluster: Cluster,
         latencies: BTreeMap<(String, String), u64>,
@@ -44,7 +45,8 @@ impl<M: Machines> Injector<M> {
         Injector { machines, cluster, links: Links::new(latencies), state: State::default(), impacts }
     }
 
-    /// Whether a host that `step` would hit now is in the middle of a sync; or whether there is a message under way that it aims at.
+    /// Returns `true` if the trigger of a `mid_sync` step is met: either a target host is in the middle of a sync, or
+    /// the step targets a message and a suitable message is in flight.
     pub fn is_trigger_met(&self, step: &Step) -> bool {
         if step.fault.targets().iter().any(Target::is_message_endpoint) {
             return self.machines.link_conditions().traffic().least_targeted_message().is_some();
@@ -55,7 +57,8 @@ impl<M: Machines> Injector<M> {
         hosts.iter().any(|host| self.is_syncing(host) && !(targets_next_leader && has_active_fault(host)))
     }
 
-    /// Time passes: the messages that were under way have arrived.
+    /// Forgets the messages that were in flight. Call this when time advances, because those messages have been
+    /// delivered.
     pub fn clear_in_flight(&self) {
         self.machines.link_conditions().traffic().reset_recent_messages();
     }
@@ -64,7 +67,7 @@ impl<M: Machines> Injector<M> {
         self.machines.machine(host).is_some_and(|machine| machine.disk.is_syncing())
     }
 
-    /// `step` begins at `now_ms`: finds out whom it hits. Returns their names.
+    /// Resolves the targets of `step` and records that it began at `now_ms`. Returns the names of the target hosts.
     pub fn resolve_targets(&mut self, step: &Step, now_ms: u64) -> Vec<String> {
         let mut message = None;
         if step.fault.targets().iter().any(Target::is_message_endpoint) {
@@ -77,17 +80,17 @@ impl<M: Machines> Injector<M> {
         hosts
     }
 
-    /// Whether `step` was aimed.
+    /// Returns `true` if [`Injector::resolve_targets`] has been called for `step`.
     pub fn has_begun(&self, step: &Step) -> bool {
         self.impacts.get(step.id).begun_ms.is_some()
     }
 
-    /// The hosts that `step` was aimed at.
+    /// Returns the hosts that the targets of `step` were resolved to.
     pub fn resolved_targets(&self, step: &Step) -> Vec<String> {
         self.impacts.get(step.id).hosts
     }
 
-    /// Puts `step` in force, after [`Injector::resolve_targets`]: once, or at the beginning of every pulse.
+    /// Activates `step`. Call this after [`Injector::resolve_targets`], either once or at the start of every pulse.
     pub fn begin(&mut self, sim: &mut Sim<'_>, step: &Step) {
         let hosts = self.impacts.get(step.id).hosts;
         let was_down = self.state.down_hosts();
@@ -97,7 +100,7 @@ impl<M: Machines> Injector<M> {
         self.apply_state(sim, step.id);
     }
 
-    /// Heals `step`, except for what another fault in force still breaks.
+    /// Heals `step`. Effects that another active fault also causes remain in place.
     pub fn heal(&mut self, sim: &mut Sim<'_>, step: &Step) {
         let was_down = self.state.down_hosts();
         let active_fault = self.state.faults.get(&step.id).cloned();
@@ -108,7 +111,8 @@ impl<M: Machines> Injector<M> {
         self.restart(sim, &was_down);
     }
 
-    /// The process on `host` ended by itself: it is down until [`Injector::revive`].
+    /// Records that the process on `host` exited on its own. The process stays down until [`Injector::revive`] is
+    /// called.
     pub fn mark_exited(&mut self, sim: &mut Sim<'_>, host: &str) {
         let was_down = self.state.down_hosts();
         self.state.exited.insert(host.to_owned());
@@ -117,7 +121,7 @@ impl<M: Machines> Injector<M> {
         }
     }
 
-    /// The machine `host` dies and never comes back.
+    /// Shuts down the machine `host` permanently.
     pub fn kill_permanently(&mut self, sim: &mut Sim<'_>, host: &str) {
         let was_down = self.state.down_hosts();
         self.state.dead.insert(host.to_owned());
@@ -126,14 +130,14 @@ impl<M: Machines> Injector<M> {
         }
     }
 
-    /// Starts what ended by itself again, unless a fault holds it down.
+    /// Restarts a process that exited on its own, unless an active fault keeps it down.
     pub fn revive(&mut self, sim: &mut Sim<'_>, host: &str) {
         let was_down = self.state.down_hosts();
         self.state.exited.remove(host);
         self.restart(sim, &was_down);
     }
 
-    /// Stops the processes that `step` stops, and takes what it takes from their disks.
+    /// Stops the processes that `step` targets, and applies any data loss or corruption to their disks.
     fn stop_processes(&mut self, sim: &mut Sim<'_>, step: &Step, was_down: &BTreeSet<String>) {
         if !step.fault.stops_processes() {
             return;
@@ -157,7 +161,7 @@ impl<M: Machines> Injector<M> {
                     let flipped = self.machines.flip_bit(&host, at_permille, bit);
                     self.impacts.add_count(step.id, "bits flipped", u64::from(flipped));
                 }
-                // What only stops it, and what stops none.
+                // These faults do not change the disk's contents.
                 Fault::Crash { .. }
                 | Fault::Pause { .. }
                 | Fault::Interleave { .. }
@@ -175,7 +179,8 @@ impl<M: Machines> Injector<M> {
         }
     }
 
-    /// A machine that dies is a crash that nobody hears of: the goodbye of the dying sockets is lost too.
+    /// Kills the process on `host`. If `silently` is `true`, the messages that close its sockets are lost, so peers are
+    /// not notified, as when a machine dies.
     fn kill(&mut self, sim: &mut Sim<'_>, host: &str, silently: bool) {
         let peers: Vec<String> = self.cluster.hosts_with_clients().into_iter().filter(|peer| peer != host).collect();
         if silently {
@@ -192,10 +197,10 @@ impl<M: Machines> Injector<M> {
         }
     }
 
-    /// Starts the processes that were down and that nothing holds down any more.
+    /// Restarts the processes in `was_down` that no longer have a reason to be down.
     fn restart(&mut self, sim: &mut Sim<'_>, was_down: &BTreeSet<String>) {
         for host in was_down.difference(&self.state.down_hosts()) {
-            // A process that ended by itself shut its gate behind it.
+            // A process that exited on its own left its pause gate closed.
             if let Some(machine) = self.machines.machine(host)
                 && !self.state.is_paused(host)
             {
@@ -205,7 +210,7 @@ impl<M: Machines> Injector<M> {
         }
     }
 
-    /// Brings all that the fault `id` touches in line with the state.
+    /// Applies the current state to everything that the fault `id` touches.
     fn apply_state(&mut self, sim: &Sim<'_>, id: u32) {
         if let Some(active_fault) = self.state.faults.get(&id).cloned() {
             self.apply_state_for(sim, &active_fault);
@@ -238,7 +243,7 @@ impl<M: Machines> Injector<M> {
                 Fault::Interleave { .. } => machine.threads.set_order(self.state.thread_order(host)),
                 Fault::Skew { .. } => self.state.set_clock(host, &machine.clock, sim.elapsed()),
                 Fault::Disk { .. } => machine.disk.set_fault(self.state.disk_faults(host)),
-                // Links are settled above, and what stops processes acts once.
+                // Link faults were applied above. Faults that stop processes act only once, when they begin.
                 Fault::Cut { .. }
                 | Fault::CutLinks { .. }
                 | Fault::Isolate { .. }
@@ -255,7 +260,7 @@ impl<M: Machines> Injector<M> {
         }
     }
 
-    /// Notes what the fault hit while it was in force.
+    /// Records the effects that the fault had while it was active.
     fn record_impact(&mut self, fault: &ActiveFault) {
         let hits = fault.affected_message_count(self.machines.link_conditions());
         if let Some(label) = impact::message_fault_label(&fault.fault) {

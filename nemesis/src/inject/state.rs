@@ -1,4 +1,4 @@
-//! The faults in force, and what all of them together mean for each link, process, clock and disk.
+//! Tracks the active faults and computes their combined effect on each link, process, clock and disk.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,41 +13,41 @@ use rand::Rng;
 use crate::class::FaultClass;
 use crate::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew, Step};
 
-/// What a link does with messages, there and back: `None` lets them pass.
+/// How a link treats messages in the forward and backward directions. `None` means that messages pass.
 pub(super) type Flow = [Option<CutKind>; 2];
 
-/// The longest latency that an exponential delay can come to, in means.
+/// The cap on an exponential delay, as a multiple of its mean.
 const MAX_MEAN_MULTIPLE: u64 = 8;
 
-/// An exponential delay is a whole number of eighths of its mean.
+/// The resolution of an exponential delay, which is always a whole number of eighths of its mean.
 const STEPS_PER_MEAN: u64 = 8;
 
-/// A fault that is there now.
+/// A fault that is currently active.
 #[derive(Clone, Debug)]
 pub(super) struct ActiveFault {
     pub(super) id: u32,
     pub(super) fault: Fault,
-    /// Whom it hits, for a fault that aims at hosts one by one.
+    /// The resolved target hosts. Empty for partitions that are defined by sides or links.
     pub(super) hosts: Vec<String>,
     started_at: Duration,
-    /// What a slow link adds now.
+    /// The extra latency that this fault currently adds, in milliseconds.
     delay_ms: u64,
-    /// How many messages such faults had hit on its links before it.
+    /// The number of messages on the fault's links that this type of fault had already affected when it started.
     earlier_hits: u64,
 }
 
-/// All faults in force.
+/// The active faults, and the hosts that are down for other reasons.
 #[derive(Debug, Default)]
 pub(super) struct State {
     pub(super) faults: BTreeMap<u32, ActiveFault>,
-    /// Hosts whose process ended by itself.
+    /// The hosts whose process exited on its own.
     pub(super) exited: BTreeSet<String>,
-    /// Hosts that never come back.
+    /// The hosts that are permanently down.
     pub(super) dead: BTreeSet<String>,
 }
 
 impl State {
-    /// The hosts whose process must not run.
+    /// Returns the hosts whose process must not be running.
     pub(super) fn down_hosts(&self) -> BTreeSet<String> {
         let stopping_faults = self.faults.values().filter(|fault| fault.fault.stops_processes());
         stopping_faults
@@ -60,14 +60,15 @@ impl State {
         self.faults_on(host).any(|fault| fault.fault.class() == FaultClass::Pause)
     }
 
-    /// In which order its threads run, if not in the usual one.
+    /// Returns the seed for the host's thread order, or `None` for the default order.
     pub(super) fn thread_order(&self, host: &str) -> Option<u32> {
         let order =
             |fault: &ActiveFault| if let Fault::Interleave { order, .. } = fault.fault { Some(order) } else { None };
         self.faults_on(host).filter_map(order).last()
     }
 
-    /// A cut that drops outweighs any that stall.
+    /// Returns how the link treats messages in each direction. A dropping partition takes precedence over a stalling
+    /// partition.
     pub(super) fn flow(&self, a: &str, b: &str) -> Flow {
         [(a, b), (b, a)].map(|(from, to)| {
             let partitions = self.faults.values().filter(|fault| fault.fault.blocks(&fault.hosts, from, to));
@@ -75,7 +76,7 @@ impl State {
         })
     }
 
-    /// What slow links add, together.
+    /// Returns the total extra latency that active faults add to the link.
     pub(super) fn delay_ms(&self, a: &str, b: &str) -> u64 {
         self.faults
             .values()
@@ -84,7 +85,8 @@ impl State {
             .sum()
     }
 
-    /// The same for packets of real programs in one direction, which turmoil does not carry.
+    /// Returns the partition state and extra latency in one direction for the packets of real programs, which do not go
+    /// through turmoil.
     pub(super) fn passage(&self, from: &str, to: &str) -> (Passage, Duration) {
         let passage = match self.flow(from, to)[0] {
             None => Passage::Free,
@@ -94,14 +96,14 @@ impl State {
         (passage, Duration::from_millis(self.delay_ms(from, to)))
     }
 
-    /// What all faults together do to messages, each at its highest rate.
+    /// Returns the combined message faults on a link. If several faults have the same type, the highest rate applies.
     pub(super) fn conditions(&self, from: &str, to: &str) -> Conditions {
         let link_faults =
             self.faults.values().filter(|fault| fault.hosts.iter().any(|host| host == from || host == to));
         link_faults.map(|fault| conditions_for(&fault.fault)).fold(Conditions::default(), Conditions::combine)
     }
 
-    /// All troubles of a disk at once.
+    /// Returns the combined disk faults of `host`.
     pub(super) fn disk_faults(&self, host: &str) -> DiskFault {
         let mut combined = DiskFault::default();
         for fault in self.faults_on(host) {
@@ -118,7 +120,7 @@ impl State {
         combined
     }
 
-    /// Sets a clock to the sum of its skews, each as far as it has come since it began.
+    /// Sets the host's clock to the sum of its active skews, including the drift accumulated since each skew began.
     pub(super) fn set_clock(&self, host: &str, clock: &Clock, now: Duration) {
         clock.reset_skew();
         let mut drift_ppm = 0;
@@ -137,7 +139,7 @@ impl State {
         clock.drift(drift_ppm, now);
     }
 
-    /// The faults that aim at `host`.
+    /// Returns the active faults that target `host`.
     fn faults_on<'s>(&'s self, host: &'s str) -> impl Iterator<Item = &'s ActiveFault> {
         self.faults.values().filter(move |fault| fault.hosts.iter().any(|target| target == host))
     }
@@ -169,7 +171,7 @@ impl ActiveFault {
         fault
     }
 
-    /// The pairs of hosts whose link it touches.
+    /// Returns the pairs of hosts whose link this fault affects.
     pub(super) fn affected_links(&self, all_hosts: &[String]) -> Vec<(String, String)> {
         let affects_all_host_links = self.fault.class().degrades_links();
         let touches = |a: &String, b: &String| {
@@ -184,7 +186,7 @@ impl ActiveFault {
         pairs
     }
 
-    /// How many messages on its links were hit since it began.
+    /// Returns the number of messages on the fault's links that have been affected since the fault began.
     pub(super) fn affected_message_count(&self, links: &LinkConditions) -> u64 {
         if !self.fault.affects_messages() {
             return 0;
@@ -242,14 +244,15 @@ fn conditions_for(fault: &Fault) -> Conditions {
     conditions
 }
 
-/// Drawn from a stream of the step and the time alone, so that no other fault changes it.
+/// Samples a delay. The RNG is seeded only from the step ID and the time, so other faults cannot change the result.
 fn sample_delay_ms(delay: Delay, id: u32, now: Duration) -> u64 {
     let mut rng = labeled_rng(u64::from(id), &format!("delay at {} ms", now.as_millis()));
     match delay {
         Delay::Constant(ms) => ms,
         Delay::Uniform(min, max) => rng.random_range(min..=max.max(min)),
         Delay::Exponential(mean) => {
-            // Counted in tosses of whole numbers: a logarithm may differ in its last bit from one machine to the next.
+            // Sample with repeated integer trials, because a floating-point logarithm can differ in its last bit
+            // between machines.
             let should_continue = |_: &u64| rng.random_range(0..=STEPS_PER_MEAN) != 0;
             let eighths = (0..STEPS_PER_MEAN * MAX_MEAN_MULTIPLE).take_while(should_continue).count() as u64;
             mean * eighths / STEPS_PER_MEAN

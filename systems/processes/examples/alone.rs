@@ -1,4 +1,4 @@
-//! Runs any program alone under virtual time, and shows what it did.
+//! Runs a single program in virtual time, then prints its events and its log.
 //!
 //! `cargo run --release -p netsplit-processes --example alone -- SEED SECONDS PROGRAM ARGUMENT…`
 

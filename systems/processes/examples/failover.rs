@@ -1,7 +1,8 @@
-//! Three real Redis servers with three Sentinels, ten clients that add numbers to a set, and a cut of seven seconds around the master.
+//! Runs three real Redis servers and three Sentinels. Ten clients add numbers to a set while the master is partitioned
+//! for seven seconds.
 //!
-//! `cargo run --release -p netsplit-processes --example failover -- SEED` tells how many acknowledged writes are lost, and digests of
-//! all that was sent and of all logs. Equal seeds give equal lines.
+//! `cargo run --release -p netsplit-processes --example failover -- SEED` prints the number of lost acknowledged
+//! writes, and digests of the traffic and the logs. The same seed always produces the same output.
 
 use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -20,20 +21,20 @@ sentinel down-after-milliseconds m 1000
 sentinel failover-timeout m 3000
 ";
 
-/// What came of a run.
+/// The result of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
-    /// Writes that Redis acknowledged.
+    /// The number of writes that Redis acknowledged.
     pub acknowledged: usize,
-    /// Those of them that are not in the set in the end.
+    /// The number of acknowledged writes that are missing from the final set.
     pub lost: usize,
-    /// A digest of all that the programs sent, and when.
+    /// A digest of the data that the programs sent, including its timing.
     pub traffic: u64,
-    /// All logs.
+    /// The concatenated logs of all nodes.
     pub logs: String,
 }
 
-/// Runs the cluster in `dir`, with its master cut off for so long.
+/// Runs the cluster in the directory `dir` and partitions the master for the duration `partition_duration`.
 pub fn run(seed: u64, dir: &Path, partition_duration: Duration) -> Result<Outcome, Error> {
     let mut network = Network::new(Engine::new(seed, dir, Bounds::default())?, seed);
     let address = |host: u8| Ipv4Addr::new(10, 0, 0, host);
@@ -80,7 +81,7 @@ pub fn run(seed: u64, dir: &Path, partition_duration: Duration) -> Result<Outcom
     })
 }
 
-/// Clients that each do one thing at a time.
+/// A group of clients. Each client has at most one request in flight.
 struct WriterPool {
     network: Network,
     writers: Vec<SetWriter>,
@@ -93,11 +94,11 @@ struct WriterPool {
 struct SetWriter {
     master: Ipv4Addr,
     connection: Option<Client>,
-    /// The value that it adds, while it waits for the answer.
+    /// The value being added, while the client waits for the response.
     pending_value: Option<usize>,
-    /// The question that goes out when the connection stands.
+    /// The request to send once the connection is established.
     request: Vec<u8>,
-    /// When it asks next, or gives up waiting.
+    /// The time at which the client sends its next request or times out.
     deadline: Duration,
 }
 
@@ -148,7 +149,7 @@ impl WriterPool {
         self.writers.iter().position(|writer| writer.connection == Some(client))
     }
 
-    /// Its time has come: it adds the next number, or has waited too long for an answer.
+    /// Handles a client's deadline. The client times out if a write is pending, and otherwise adds the next number.
     fn handle_deadline(&mut self, index: usize) {
         if self.writers[index].pending_value.is_some() {
             return self.disconnect(index);
@@ -175,7 +176,7 @@ impl WriterPool {
             self.writers[index].master = master.parse().expect("Sentinel returns an address");
             self.disconnect(index);
         } else if response.starts_with('-') {
-            // A replica takes no writes: a Sentinel knows who the master is.
+            // Replicas reject writes, so query a Sentinel for the current master.
             self.disconnect(index);
             self.send_request(index, SENTINEL_ADDRESS, 26379, &["SENTINEL", "get-master-addr-by-name", "m"]);
         } else {
@@ -197,7 +198,7 @@ impl WriterPool {
         self.writers[index].deadline = self.network.engine.now() + Duration::from_millis(jitter_ms as u64);
     }
 
-    /// What the set holds when all has settled.
+    /// Waits for the cluster to settle, then reads the members of the set.
     fn read_members(&mut self) -> Result<BTreeSet<usize>, Error> {
         let settle_deadline = self.end + Duration::from_secs(10);
         while self.network.next(settle_deadline)?.is_some() {}
@@ -214,7 +215,7 @@ impl WriterPool {
     }
 }
 
-/// A command in Redis' protocol.
+/// Encodes a command in the Redis protocol (RESP).
 pub fn command(words: &[&str]) -> Vec<u8> {
     let count = format!("*{}\r\n", words.len());
     words.iter().fold(count, |text, word| text + &format!("${}\r\n{word}\r\n", word.len())).into_bytes()

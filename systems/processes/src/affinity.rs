@@ -1,7 +1,9 @@
-//! Programs that are kept to one processor of this machine, for whoever compares runs on several.
+//! Pins spawned programs to a single host CPU. This is useful for comparing runs across CPUs.
 
-/// Keeps all that `start` starts to one of the processors that this thread may use: the first for 0, and so on in turns. Where that is
-/// not possible it starts as always.
+/// Calls `start` with this thread pinned to one CPU, so that all processes that it spawns inherit that affinity.
+///
+/// `cpu_index` is an index into the CPUs that this thread may use, and wraps around. If pinning fails, `start` runs
+/// with the original affinity.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub fn kept_to_processor<T>(cpu_index: usize, start: impl FnOnce() -> T) -> T {
     use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
@@ -17,13 +19,13 @@ pub fn kept_to_processor<T>(cpu_index: usize, start: impl FnOnce() -> T) -> T {
         .and_then(|()| sched_setaffinity(current_thread, &single_cpu));
     let result = start();
     if pin_result.is_ok() {
-        // It was allowed before.
+        // Restoring the original affinity is not expected to fail.
         let _ = sched_setaffinity(current_thread, &original_set);
     }
     result
 }
 
-/// Other systems choose the processors.
+/// Calls `start`. CPU pinning is not supported on this platform.
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
 pub fn kept_to_processor<T>(_: usize, start: impl FnOnce() -> T) -> T {
     start()

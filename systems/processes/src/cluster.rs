@@ -1,4 +1,4 @@
-//! A cluster of either kind, for whoever carries its connections without a care for which it is.
+//! A common interface to virtual-time and real-time clusters, for the code that relays their connections.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddrV4;
@@ -7,16 +7,16 @@ use std::time::Duration;
 
 use crate::{DiskFault, DiskUse, End, Engine, Error, Event, Machine, NodeId, Program, RealTime, Refusal, Timeouts};
 
-/// Programs under virtual time, or in real time.
+/// A cluster of programs that runs either in virtual time or in real time.
 #[derive(Debug)]
 pub enum Cluster {
-    /// Every run of one seed is the same.
+    /// Runs in virtual time. Runs are deterministic for a given seed.
     Virtual(Box<Engine>),
-    /// Nothing can be repeated, and machines have no troubles.
+    /// Runs in real time. Runs are not reproducible, and disk, clock and power faults are not supported.
     Real(Box<RealTime>),
 }
 
-/// Methods that both kinds have.
+/// Defines methods that forward to either kind of cluster.
 macro_rules! both {
     ($($name:ident($this:ty $(, $argument:ident: $kind:ty)*) $(-> $result:ty)?;)*) => {
         $(
@@ -31,7 +31,8 @@ macro_rules! both {
     };
 }
 
-/// Methods that only virtual time has; in real time the machine does nothing, and says so by its answer.
+/// Defines methods that only work in virtual time. In real time, each method does nothing and returns the given
+/// fallback value.
 macro_rules! engine_only {
     ($($name:ident($this:ty $(, $argument:ident: $kind:ty)*) $(-> $result:ty)? = $nothing:expr;)*) => {
         $(
@@ -90,7 +91,7 @@ impl Cluster {
         files_read(&Cluster) -> Vec<PathBuf> = Vec::new();
     }
 
-    /// See [`Engine::expire`]. In real time the connection breaks.
+    /// See [`Engine::expire`]. In real time, this resets the connection.
     pub fn expire(&mut self, end: End) -> Result<(), Error> {
         match self {
             Cluster::Virtual(engine) => engine.expire(end),
@@ -98,7 +99,7 @@ impl Cluster {
         }
     }
 
-    /// See [`Engine::timeouts`]. In real time nobody knows them.
+    /// See [`Engine::timeouts`]. In real time the timeouts are unknown, so this returns the default.
     pub fn timeouts(&self, end: End) -> Timeouts {
         match self {
             Cluster::Virtual(engine) => engine.timeouts(end),
@@ -106,7 +107,7 @@ impl Cluster {
         }
     }
 
-    /// See [`Engine::is_off`]. In real time no machine loses its power.
+    /// See [`Engine::is_off`]. Always returns `false` in real time, where power loss is not supported.
     pub fn is_off(&self, node: NodeId) -> bool {
         match self {
             Cluster::Virtual(engine) => engine.is_off(node),
@@ -114,7 +115,8 @@ impl Cluster {
         }
     }
 
-    /// A text for programs, with the addresses that the nodes really have.
+    /// Replaces the simulated node addresses in `text` with the real ones. In virtual time, `text` is returned
+    /// unchanged.
     pub fn real_addresses(&self, text: &str) -> String {
         match self {
             Cluster::Virtual(_) => text.to_owned(),

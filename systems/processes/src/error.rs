@@ -1,32 +1,33 @@
-//! Why a run ended before its time.
+//! The errors that end a run early.
 
 use std::io;
 
-/// Why a cluster can't run, or can't run on.
+/// An error that prevents a cluster from starting or continuing.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The [`Platform`](crate::Platform) does not support this kind of cluster.
     #[error("running real programs needs native x86-64 Linux, but this is {}", crate::Platform::current())]
     WrongSystem,
-    /// The kernel, or the rules of a container, forbid to trace processes.
+    /// The kernel or the container's security policy forbids `ptrace`.
     #[error("running real programs needs ptrace, which this machine or container forbids: {0}")]
     TracingForbidden(io::Error),
-    /// A program did not start.
+    /// A program failed to start.
     #[error("`{program}` did not start: {error}")]
     NotStarted {
-        /// Its path.
+        /// The path of the program.
         program: String,
-        /// What the system said.
+        /// The operating system's error.
         error: io::Error,
     },
-    /// A program did what can't be repeated, and what no program that was tried needs.
+    /// A program made a system call that the engine cannot run deterministically. None of the tested programs needs
+    /// such a call.
     #[error("{program} on `{node}` called `{call}`, which the engine cannot run deterministically")]
     NotRepeatable {
         /// The node's name.
         node: String,
         /// The file name of the program.
         program: String,
-        /// The name of the system call, with what was special about it.
+        /// The name of the system call, including the unsupported usage.
         call: String,
     },
     /// A program exceeded one of its limits and was killed.
@@ -37,21 +38,21 @@ pub enum Error {
         node: String,
         /// The file name of the program.
         program: String,
-        /// Which bound, with its size.
+        /// A description of the exceeded limit, including its value.
         excess: String,
     },
-    /// The machine failed the engine.
+    /// An operation on the host failed.
     #[error("error while {what}: {error}")]
     System {
-        /// What the engine tried.
+        /// The operation that the engine was performing.
         what: &'static str,
-        /// What the system said.
+        /// The operating system's error.
         error: io::Error,
     },
 }
 
 impl Error {
-    /// For `map_err`: the machine failed the engine at `operation`.
+    /// Returns a `map_err` function that wraps a host error from the operation `operation`.
     pub(crate) fn system<E: Into<io::Error>>(operation: &'static str) -> impl FnOnce(E) -> Error {
         move |error| Error::System { what: operation, error: error.into() }
     }

@@ -1,105 +1,109 @@
-//! What the programs of a cluster do that others must know of.
+//! The events that programs generate, which the engine's caller must handle.
 
 use std::net::SocketAddrV4;
 use std::time::Duration;
 
 use crate::program::NodeId;
 
-/// One end of a connection: the socket of a program. A connection between two programs has two ends, and whoever hosts the
-/// network carries the bytes from one to the other.
+/// Identifies one end of a connection, which is a program's socket. A connection between two programs has two ends, and
+/// the network implementation carries the bytes between them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct End(pub u64);
 
-/// What programs did until all of them waited. The network answers, now or later.
+/// An action that a program took before all programs blocked. The network can respond immediately or later.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Event {
-    /// A program listens on this port.
+    /// A program started to listen on a port.
     Listens {
-        /// Where.
+        /// The program's node.
         node: NodeId,
-        /// Its port; the address is the node's, or its loopback.
+        /// The port. The IP address is the node's address or its loopback address.
         port: u16,
     },
-    /// A program opens a connection: [`Engine::connected`](crate::Engine::connected) or
-    /// [`Engine::refuse`](crate::Engine::refuse) tell it the outcome.
+    /// A program is opening a connection. Report the outcome with [`Engine::connected`](crate::Engine::connected) or
+    /// [`Engine::refuse`](crate::Engine::refuse).
     Dials {
-        /// Its end of the connection.
+        /// The program's end of the connection.
         end: End,
-        /// Where.
+        /// The program's node.
         node: NodeId,
-        /// From its own address.
+        /// The source address.
         from: SocketAddrV4,
-        /// To this one, which may be outside of the cluster. Only in real time may it be the node's own.
+        /// The destination address, which may be outside the cluster. It can be the node's own address only in
+        /// real-time mode.
         to: SocketAddrV4,
     },
     /// A program sent bytes.
     Sent {
-        /// On this end.
+        /// The sending end of the connection.
         end: End,
-        /// All of them since the last time.
+        /// The bytes sent since the previous event for this end.
         bytes: Vec<u8>,
     },
-    /// A program will send no more: it closed its end, or the half of it that sends.
+    /// A program has finished sending. It closed its socket or shut down the write half.
     Finished {
-        /// This end.
+        /// The end that finished sending.
         end: End,
     },
-    /// A program's end is gone at once, with what was on its way to it.
+    /// A program's end of a connection was closed abruptly. Data in flight to that end is discarded.
     Reset {
-        /// This end.
+        /// The end that was reset.
         end: End,
     },
-    /// A program sent a datagram to another machine: [`Engine::deliver_datagram`](crate::Engine::deliver_datagram) brings it there. It
-    /// may be lost, late or doubled.
+    /// A program sent a datagram to another machine. Deliver it with
+    /// [`Engine::deliver_datagram`](crate::Engine::deliver_datagram). The network may drop, delay or duplicate the
+    /// datagram.
     Datagram {
-        /// Where.
+        /// The sender's node.
         node: NodeId,
-        /// From its own address.
+        /// The source address.
         from: SocketAddrV4,
-        /// To this one, which may be outside of the cluster.
+        /// The destination address, which may be outside the cluster.
         to: SocketAddrV4,
-        /// All of it.
+        /// The complete payload.
         bytes: Vec<u8>,
     },
-    /// A program that [talks](crate::Program::talks) wrote to its standard output.
+    /// A program with [piped standard I/O](crate::Program::talks) wrote to its standard output.
     Printed {
-        /// Where.
+        /// The program's node.
         node: NodeId,
-        /// All of it since the last time; not always whole lines.
+        /// The output since the previous event. It may end in the middle of a line.
         bytes: Vec<u8>,
     },
-    /// The program that was started on this node ended by itself.
+    /// The program that was started on a node exited on its own.
     Exited {
-        /// Where.
+        /// The program's node.
         node: NodeId,
-        /// Its exit status, or minus the signal that ended it.
+        /// The exit code, or the negated number of the signal that terminated the program.
         status: i32,
     },
-    /// A program asked for what a cluster does not have, and was told so in the way of a machine without it.
+    /// A program used a feature that the cluster does not support. The program saw the behavior of a machine without
+    /// that feature.
     Lacks {
-        /// Where.
+        /// The program's node.
         node: NodeId,
-        /// What, such as `multicast`.
+        /// The name of the feature, such as `multicast`.
         what: &'static str,
     },
 }
 
-/// When a program wants a connection to end that gets no answer, as it set its socket's options: tcp(7).
+/// The socket options that end a connection whose peer does not respond. See `tcp(7)`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Timeouts {
-    /// After what it sent was not acknowledged for so long (`TCP_USER_TIMEOUT`).
+    /// The maximum time that sent data may remain unacknowledged (`TCP_USER_TIMEOUT`).
     pub unacknowledged: Option<Duration>,
-    /// After nothing came for the first time, and no answer to its probes for the second (`SO_KEEPALIVE`).
+    /// The keepalive settings (`SO_KEEPALIVE`): the idle time before probing starts, and the time to wait for a
+    /// response to the probes.
     pub idle: Option<(Duration, Duration)>,
 }
 
-/// Why a connection did not come about.
+/// The reason that a connection attempt failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// Nobody listens there.
+    /// No program is listening on the port.
     Refused,
-    /// There is no such host.
+    /// The host does not exist.
     Unreachable,
-    /// No answer came.
+    /// The host did not respond.
     TimedOut,
 }

@@ -1,11 +1,13 @@
 //! Runs unmodified Linux programs as a cluster under virtual time, and replays them from a seed.
 //!
-//! One thread of the whole cluster runs at a time; all others stand at the entry of a system call that would wait. When all stand, the
-//! earliest timer or delivery is next, so that no time is spent on waiting and nobody has to guess whether a program is done. What
-//! differs from run to run (clocks, random numbers, process numbers, who wakes first) comes from the engine.
+//! Only one thread in the whole cluster runs at a time. The other threads are stopped at the entry of a blocking system
+//! call. When all threads are blocked, time jumps to the next timer or network delivery. No real time is spent waiting,
+//! and the engine never has to guess whether a program is idle. The engine supplies everything that would otherwise
+//! vary between runs: clocks, random numbers, process IDs and wake-up order.
 //!
-//! [`Engine`] runs the programs, and is stepped from outside. [`Network`] is a small network for it, for whoever has none. [`RealTime`]
-//! runs the same programs where they can't be traced, in real time and without replay; [`Cluster`] is either.
+//! [`Engine`] runs the programs, and its caller drives it step by step. [`Network`] is a simple network for callers
+//! that do not have their own. [`RealTime`] runs the same programs in real time and without replay, on hosts that
+//! cannot trace them. [`Cluster`] wraps either an `Engine` or a `RealTime`.
 
 #![cfg_attr(
     not(all(target_os = "linux", target_arch = "x86_64")),

@@ -1,11 +1,12 @@
-//! What is run: programs, and the machines that they believe to be on.
+//! Describes the programs to run and the simulated machines that they run on.
 
 use std::ffi::OsString;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// What programs call their node's folder: the same in every run, wherever it is.
+/// The path through which programs access their node's directory. The path is the same in every run, regardless of the
+/// directory's location on the host.
 pub(crate) const NODE_DIR_PATH: &str = "/proc/self/fd/1021";
 
 /// The path at which programs see their [project directory](Program::project), wherever that is on the host.
@@ -13,20 +14,21 @@ pub(crate) const NODE_DIR_PATH: &str = "/proc/self/fd/1021";
 /// The three parent directories of this path lead to the three parent directories of the project, so relative paths such as `../lib` work.
 pub const PROJECT_DIRECTORY: &str = "/netsplit-mount/host/src/project";
 
-/// The number of a node, counted from 0 in the order in which they were added.
+/// Identifies a node. Nodes are numbered from 0 in the order in which they were added.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeId(pub usize);
 
-/// A machine of the cluster. Its programs see its name, its address, its clock and its folder.
+/// A simulated machine in the cluster. Each machine has its own name, address, clock and directory.
 #[derive(Clone, Debug)]
 pub struct Machine {
-    /// Its name, which is also that of its folder. The others find its address by it.
+    /// The host name, which is also the name of the machine's directory. Other machines can resolve this name to the
+    /// address.
     pub name: String,
-    /// Its address in the cluster's network.
+    /// The machine's IP address in the cluster's network.
     pub address: Ipv4Addr,
 }
 
-/// A program with all that it is given.
+/// A program to run, with its arguments, environment and mounted directories.
 #[derive(Clone, Debug)]
 pub struct Program {
     pub(crate) path: PathBuf,
@@ -38,7 +40,8 @@ pub struct Program {
 }
 
 impl Program {
-    /// The program at `path`, which is absolute. It gets no variable of this process, but those that every run has.
+    /// Creates a program from an absolute `path`. The program does not inherit this process's environment. It starts
+    /// with fixed values for `PATH`, `HOME`, `LANG` and `TZ`.
     pub fn new(path: impl Into<PathBuf>) -> Program {
         let default_env =
             [("PATH", "/usr/local/bin:/usr/bin:/bin"), ("HOME", NODE_DIR_PATH), ("LANG", "C.UTF-8"), ("TZ", "UTC")];
@@ -53,7 +56,7 @@ impl Program {
         }
     }
 
-    /// The same program with its texts changed; what is no text stays.
+    /// Applies `transform` to each argument and environment value. Values that are not valid UTF-8 are left unchanged.
     pub(crate) fn map_strings(mut self, transform: impl Fn(&str) -> String) -> Program {
         let apply = |text: &OsString| text.to_str().map_or_else(|| text.clone(), |text| transform(text).into());
         self.arguments = self.arguments.iter().map(apply).collect();
@@ -61,7 +64,7 @@ impl Program {
         self
     }
 
-    /// The value of a variable where the node's folder is really this one.
+    /// Returns an environment value with the placeholder [`NODE_DIR_PATH`] replaced by the node's actual directory.
     pub(crate) fn resolve_node_dir(value: &OsString, dir: &Path) -> OsString {
         if value == NODE_DIR_PATH { dir.into() } else { value.clone() }
     }
@@ -73,7 +76,7 @@ impl Program {
         self
     }
 
-    /// Sets a variable of its environment.
+    /// Sets an environment variable.
     #[must_use]
     pub fn env(mut self, name: impl Into<OsString>, value: impl Into<OsString>) -> Program {
         let name = name.into();
@@ -82,9 +85,11 @@ impl Program {
         self
     }
 
-    /// Shows a host directory to the program's node at [`PROJECT_DIRECTORY`]. Changes to it stay private to the node.
+    /// Mounts a host directory at [`PROJECT_DIRECTORY`] on the program's node. Changes to the directory stay private to
+    /// the node.
     ///
-    /// A program that uses this path runs the same way wherever the directory is on the host. [`RealTime`](crate::RealTime) ignores it.
+    /// A program that uses this path runs the same way wherever the directory is on the host.
+    /// [`RealTime`](crate::RealTime) ignores this setting.
     #[must_use]
     pub fn project(mut self, directory: impl Into<PathBuf>) -> Program {
         self.project = Some(directory.into());
@@ -106,8 +111,10 @@ impl Program {
         }
     }
 
-    /// Its standard input and output are the engine's: see [`Event::Printed`](crate::Event::Printed). Else its input is empty and
-    /// its output goes to the file `log` in the node's folder, where its errors go in any case.
+    /// Connects the program's standard input and output to the engine. See [`Event::Printed`](crate::Event::Printed).
+    ///
+    /// By default, standard input is empty and standard output goes to the file `log` in the node's directory. Standard
+    /// error always goes to that file.
     #[must_use]
     pub fn piped_stdio(mut self) -> Program {
         self.has_piped_stdio = true;
@@ -115,16 +122,17 @@ impl Program {
     }
 }
 
-/// What the programs of one node may take together. Whoever takes more is killed, and the run ends with its name.
+/// The resource limits for all programs on one node combined. A program that exceeds a limit is killed, and the run
+/// ends with an error that names the program.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
-    /// Threads of all its processes.
+    /// The maximum number of threads across all processes.
     pub threads: usize,
-    /// Resident memory.
+    /// The maximum resident memory.
     pub memory_bytes: u64,
-    /// All that is ever written to files, to connections and to the standard output.
+    /// The maximum total number of bytes written to files, connections and standard output.
     pub written_bytes: u64,
-    /// Processor time without a system call. Ten times as much may pass before a program waits for something.
+    /// The maximum CPU time without a system call. A program may use ten times this much CPU time without blocking.
     pub silence: Duration,
 }
 
@@ -134,26 +142,27 @@ impl Default for Bounds {
     }
 }
 
-/// What is wrong with a disk; all of it together can be.
+/// The faults that affect a disk. The faults can be combined.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskFault {
-    /// Nothing can be written that takes new room.
+    /// Whether the disk is full. Writes that need new space fail.
     pub full: bool,
-    /// No sync succeeds. What it was to write is lost with the power, even when a later one succeeds: Linux takes it for written.
+    /// Whether every sync fails. Linux marks the affected data as clean, so a power loss discards that data even if a
+    /// later sync succeeds.
     pub sync_fails: bool,
-    /// A sync says that it succeeded, and did nothing.
+    /// Whether syncs report success without making any data durable.
     pub sync_lies: bool,
-    /// How long a sync takes.
+    /// The duration of each sync.
     pub sync_takes: Duration,
 }
 
-/// What programs did with their node's disk.
+/// Statistics about the disk activity of a node's programs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskUse {
-    /// Writes that a full disk refused.
+    /// The number of writes that failed because the disk was full.
     pub refused_writes: u64,
-    /// Syncs that ended, whether they succeeded or not.
+    /// The number of completed syncs, including failed syncs.
     pub syncs: u64,
-    /// Whether one is under way now.
+    /// Whether a sync is in progress.
     pub is_syncing: bool,
 }

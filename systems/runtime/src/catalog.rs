@@ -7,7 +7,7 @@ use crate::system::System;
 
 /// The example systems and their deliberate bugs.
 pub struct Catalog {
-    /// The systems that `netsplit list` prints. The first one is the default.
+    /// The systems that `netsplit list` prints. The first system is the default.
     pub systems: &'static [System],
     /// The buggy variants that `netsplit list` prints separately.
     pub buggy_variants: &'static [System],

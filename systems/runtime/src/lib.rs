@@ -16,8 +16,8 @@
 //!
 //! The last three modules are internal to netsplit. The example systems are in the `netsplit-systems` crate.
 //!
-//! **Architecture invariant:** a node knows nothing of tests, seeds or faults. Its randomness, clock, disk and links come in
-//! with [`node::Node`].
+//! **Architecture invariant:** a node knows nothing about tests, seeds or faults. It accesses randomness, the clock,
+//! the disk and the network only through [`node::Node`].
 
 #[doc(hidden)]
 pub mod annotations;
@@ -32,7 +32,8 @@ pub mod node;
 #[doc(hidden)]
 pub mod redis;
 pub mod system;
-// A Cargo feature would make `cargo test` rebuild every crate that `cargo build` has already built.
+// This module is not behind a Cargo feature, because a feature would make `cargo test` rebuild every crate that
+// `cargo build` has already built.
 #[doc(hidden)]
 pub mod test_cluster;
 

@@ -27,7 +27,7 @@ pub struct Cluster {
     pub disks: BTreeMap<String, SimulatedDisk>,
 }
 
-/// A node with this disk that has no peers, for what needs none.
+/// Creates a standalone node that uses this disk and has no peers.
 pub fn standalone_node(name: &str, disk: &SimulatedDisk) -> Node {
     Node {
         id: name.into(),
@@ -42,7 +42,7 @@ pub fn standalone_node(name: &str, disk: &SimulatedDisk) -> Node {
 }
 
 impl Cluster {
-    /// Nodes `n1` to `n<size>`.
+    /// Starts a cluster with the nodes `n1` to `n<size>`.
     pub fn start(size: usize, start: impl Fn(Node) -> NodeFuture + Clone + 'static) -> Cluster {
         let sim = turmoil::Builder::new()
             .epoch(SystemTime::UNIX_EPOCH)
@@ -76,12 +76,13 @@ impl Cluster {
         cluster
     }
 
-    /// Runs `client` on a host of its own and returns what it returns.
+    /// Runs `client` on a separate host and returns its result.
     pub fn run_client<T: 'static, F: Future<Output = T> + 'static>(&mut self, client: impl FnOnce(Net) -> F) -> T {
         self.run_client_with_hook(client, |_, _| ())
     }
 
-    /// The same, with `after_step` called after every step, with the simulated time in milliseconds.
+    /// Runs `client` on a separate host and returns its result. Calls `after_step` after every simulation step with the
+    /// simulated time in milliseconds.
     pub fn run_client_with_hook<T: 'static, F: Future<Output = T> + 'static>(
         &mut self,
         client: impl FnOnce(Net) -> F,

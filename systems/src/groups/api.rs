@@ -1,4 +1,5 @@
-//! The HTTP interface: `POST` and `DELETE /groups/{group}/{member}` to join and to leave, `GET /groups/{group}` for its members.
+//! The HTTP API for process groups. `POST /groups/{group}/{member}` joins a group, `DELETE` on the same path leaves it,
+//! and `GET /groups/{group}` lists the members.
 
 use axum::Router;
 use axum::extract::{Path, State};
@@ -9,7 +10,7 @@ use axum::routing::{get, post};
 use super::Presence;
 use crate::net::json;
 
-/// The routes of a node.
+/// Builds a node's HTTP router.
 pub(super) fn router<P: Presence>(groups: P) -> Router {
     Router::new()
         .route("/groups/{group}", get(members::<P>))
@@ -23,7 +24,7 @@ async fn join<P: Presence>(State(groups): State<P>, Path((group, member)): Path<
     json::response(&true)
 }
 
-/// Whether the member was at this node.
+/// Removes the member, and responds with whether the member was present on this node.
 async fn leave<P: Presence>(State(groups): State<P>, Path((group, member)): Path<(String, String)>) -> Response {
     json::response(&groups.leave(&group, &member))
 }

@@ -1,16 +1,17 @@
-//! `groups`: process groups, as presence shows them: whoever joins at a node is a member everywhere, until it leaves or its node
-//! dies.
+//! `groups`: process groups with presence tracking. A member that joins on one node is listed on every node until the
+//! member leaves or its node dies.
 //!
-//! Members live on the node at which they joined, and are in its memory only. Every node has a [`crate::membership::roster`] of
-//! everybody's own members. Source: Erlang's `pg`; presence in Phoenix, which shows who is online.
+//! A member lives on the node where it joined and is stored only in memory. Each node keeps a
+//! [`crate::membership::roster`] of every node's local members. The design follows Erlang's `pg` and Phoenix Presence,
+//! which shows who is online.
 //!
-//! A node keeps the members of all nodes that it reaches, as with `prevent_overlapping_partitions` turned off. With it, the default since
-//! OTP 25, the loss of one link makes third nodes disconnect, too.
+//! A node lists the members of every node that it can reach, like Erlang with `prevent_overlapping_partitions`
+//! disabled. With that option enabled (the default since OTP 25), losing one link also disconnects other nodes.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`api`], [`client`] | the HTTP interface, and the client for it |
-//! | [`partial_mesh`] | the same over a few neighbours |
+//! | [`api`], [`client`] | The HTTP API and its client |
+//! | [`partial_mesh`] | A variant in which each node connects to only a few neighbors |
 
 #[doc(hidden)]
 pub mod api;
@@ -32,7 +33,7 @@ use crate::node::{Node, NodeFuture};
 use crate::system::description::{Failure, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 
-/// The system: all agree in the end, on whoever lives.
+/// The correct implementation. All nodes eventually agree on the set of live members.
 pub const GROUPS: System = System {
     name: "groups",
     about: "process groups with presence tracking; monitors remove the members of failed nodes",
@@ -50,7 +51,7 @@ pub const GROUPS: System = System {
     start: |node| start(node, DeadNodePolicy::Remove),
 };
 
-/// Weakened: nobody removes the members of a node that died.
+/// A buggy variant that never removes the members of a dead node.
 pub const GROUPS_NO_MONITOR: System = System {
     name: "groups-no-monitor",
     about: "`groups` without node monitoring: members of a crashed node are never removed",
@@ -76,20 +77,20 @@ pub const GROUPS_NO_MONITOR: System = System {
     ..GROUPS
 };
 
-/// What a node serves its clients with.
+/// The group operations that a node provides to its clients.
 pub(crate) trait Presence: Clone + Send + Sync + 'static {
-    /// Lets a member join at this node.
+    /// Adds a member to `group` on this node.
     fn join(&self, group: &str, member: String);
-    /// Lets a member leave that joined at this node; `false` if it is not here.
+    /// Removes a member that joined on this node. Returns `false` if the member is not on this node.
     fn leave(&self, group: &str, member: &str) -> bool;
-    /// All members that this node knows of.
+    /// Returns all members of `group` that this node knows about.
     fn members(&self, group: &str) -> BTreeSet<String>;
 }
 
-/// A node's own members, by their groups.
+/// A node's local members, keyed by group name.
 type LocalMembers = BTreeMap<String, BTreeSet<String>>;
 
-/// A node; clones are the same.
+/// A handle to one node's group state. Clones share the same state.
 #[derive(Clone, Debug)]
 struct Groups {
     roster: Roster<LocalMembers>,
@@ -97,7 +98,7 @@ struct Groups {
 }
 
 impl Groups {
-    /// Says who joined here and has not left.
+    /// Records the current local members of `group` in the state log.
     fn log_local_members(&self, group: &str) {
         let members = self.roster.with_local(|local_members| local_members.get(group).cloned().unwrap_or_default());
         self.state_log.record_value(group, Some(format!("{members:?}")));

@@ -1,4 +1,4 @@
-//! The HTTP interface: `POST /act` has the job act once, from any node.
+//! The HTTP API for the singleton job. `POST /act` on any node runs the job once.
 
 use axum::Router;
 use axum::extract::State;
@@ -10,12 +10,13 @@ use super::job::JobDispatcher;
 use crate::net::call::Unavailable;
 use crate::net::json;
 
-/// The routes of a node.
+/// Builds a node's HTTP router.
 pub(super) fn router(dispatcher: JobDispatcher) -> Router {
     Router::new().route("/act", post(act)).fallback(|| async { (StatusCode::NOT_FOUND, "oops") }).with_state(dispatcher)
 }
 
-/// A number that nobody was told is no effect that anybody can see.
+/// Runs the job once. Every failure is reported as having no effect, because a number that no client receives is not
+/// observable.
 async fn act(State(dispatcher): State<JobDispatcher>) -> Response {
     match dispatcher.run_on_leader().await {
         Ok(act) => json::response(&act),

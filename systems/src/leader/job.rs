@@ -1,4 +1,4 @@
-//! The job: it gives out numbers, each once, and its state outlives whoever does it.
+//! The singleton job, which allocates unique numbers. Its state survives a change of leader.
 
 use std::time::Duration;
 
@@ -9,13 +9,14 @@ use super::voter::Checkpoint;
 use super::{Act, Request};
 use crate::node::watched::Watched;
 
-/// Somebody who waits for an act.
+/// The reply channel of a pending job request.
 pub(super) type ReplySender = oneshot::Sender<Result<Act, String>>;
 
-/// Where a request waits at most, before its client is gone.
+/// The maximum time that a request waits for the job. The client times out shortly afterward.
 const JOB_TIMEOUT: Duration = Duration::from_millis(900);
 
-/// Where acts are asked for: at this node's own job if it leads, else at the leader; clones are the same.
+/// Routes job requests to the local job if this node is the leader, and to the leader otherwise. Clones share the same
+/// queue.
 #[derive(Clone, Debug)]
 pub(super) struct JobDispatcher {
     quorum: Quorum,
@@ -24,14 +25,15 @@ pub(super) struct JobDispatcher {
 }
 
 impl JobDispatcher {
-    /// A desk, and what its supervisor takes: the requests, and where it says whether this node leads.
+    /// Creates a dispatcher. Also returns the request queue and the leadership flag, which the supervisor reads and
+    /// sets, respectively.
     pub(super) fn new(quorum: Quorum) -> (JobDispatcher, (mpsc::UnboundedReceiver<ReplySender>, Watched<bool>)) {
         let (requests, receiver) = mpsc::unbounded_channel();
         let is_leader = Watched::new(false);
         (JobDispatcher { quorum, requests, is_leader: is_leader.clone() }, (receiver, is_leader))
     }
 
-    /// Asks this node's own job; an `Err` says why nothing was done.
+    /// Submits a request to the local job. An `Err` contains the reason why no number was returned.
     pub(super) async fn run_locally(&self) -> Result<Act, String> {
         let (sender, receiver) = oneshot::channel();
         self.requests.send(sender).map_err(|_| "this node ends")?;
@@ -39,7 +41,8 @@ impl JobDispatcher {
         response.map_err(|_| "this node ends")?
     }
 
-    /// Asks whoever leads: this node, for all that it knows, or who has its vote.
+    /// Submits a request to the presumed leader. That is this node if it believes that it leads, and otherwise the node
+    /// that it voted for.
     pub(super) async fn run_on_leader(&self) -> Result<Act, String> {
         if self.is_leader.get() {
             return self.run_locally().await;
@@ -52,17 +55,17 @@ impl JobDispatcher {
     }
 }
 
-/// One step of the job, for all who wait: loads the last number, and stores the last of those that it gives out.
+/// Allocates one number for each request in the batch, using a single load and a single store.
 pub(super) async fn run_batch(quorum: &Quorum, token: u64, waiting: Vec<ReplySender>) {
     let allocation = allocate_numbers(quorum, token, waiting.len() as u64).await;
     for (waiting, offset) in waiting.into_iter().zip(1..) {
         let make_result = |last: u64| Act { token, by: quorum.node_id.clone(), number: last + offset };
-        // Whoever asked may have given up.
+        // The requester may have timed out, so a send error is ignored.
         let _send_result = waiting.send(allocation.map(make_result).map_err(|error| error.to_string()));
     }
 }
 
-/// Takes `count` numbers; returns the one before the first of them.
+/// Allocates `count` consecutive numbers, and returns the number just before the first allocated number.
 async fn allocate_numbers(quorum: &Quorum, token: u64, count: u64) -> Result<u64, QuorumError> {
     let Checkpoint { number, .. } = quorum.request_majority(&Request::Load { token }).await?;
     quorum.request_majority(&Request::Store(Checkpoint { token, number: number + count })).await?;

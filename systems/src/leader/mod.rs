@@ -1,22 +1,26 @@
-//! `leader`: one node leads, by a lease, and does a job that only one may do; whoever is asked takes the request to it.
+//! `leader`: lease-based leader election for a job that only one node may run at a time. Every node forwards job
+//! requests to the leader.
 //!
-//! The job numbers what it is asked for: each act loads the last number from its storage, adds to it, and stores that, as
-//! Kleppmann's client reads a file, changes it and writes it back. The storage is every node's disk; a majority decides.
+//! The job assigns a number to each request. It loads the last number from storage, increments it, and stores the
+//! result, like the read-modify-write client in Kleppmann's example. The storage is replicated on every node's disk and
+//! uses majority quorums.
 //!
-//! A lease keeps two leaders apart only while nobody stands still and all clocks go at one speed. So a lease has a
-//! *fencing token*, and the storage refuses a token that is older than one that it has seen: a leader that does not know
-//! that it was deposed can't act. Sources: Gray and Cheriton, "Leases", SOSP 1989; Burrows, "The Chubby lock service",
-//! OSDI 2006, section 2.4 (sequencers); Kleppmann, "How to do distributed locking", 2016. Token, promise and majority are
-//! the ballot, the first phase and the quorum of Lamport's "Paxos made simple", 2001.
+//! A lease prevents two concurrent leaders only if no process pauses and all clocks run at the same rate. Each lease
+//! therefore has a *fencing token*, and the storage rejects any token older than the newest token it has seen. A
+//! deposed leader cannot act, even if it still believes that it leads.
 //!
-//! | part | what it is |
+//! Sources: Gray and Cheriton, "Leases", SOSP 1989; Burrows, "The Chubby lock service", OSDI 2006, section 2.4
+//! (sequencers); Kleppmann, "How to do distributed locking", 2016. The token, promise and majority correspond to the
+//! ballot, first phase and quorum in Lamport's "Paxos made simple", 2001.
+//!
+//! | Module | Purpose |
 //! |---|---|
-//! | `voter` | what one node promised, and its copy of the job's state, durably |
-//! | `quorum` | asks all voters and awaits a majority |
-//! | `supervisor` | stands for the lease, renews it, has the job done while it lasts |
-//! | `job` | an act of the job |
-//! | [`api`], [`client`] | the HTTP interface, and the client for it |
-//! | [`weakened`] | variants that leave a rule out |
+//! | `voter` | Persists one node's promised token and its copy of the job's state |
+//! | `quorum` | Sends a request to all voters and waits for a majority |
+//! | `supervisor` | Acquires and renews the lease, and runs the job while the lease is valid |
+//! | `job` | Allocates numbers |
+//! | [`api`], [`client`] | The HTTP API and its client |
+//! | [`weakened`] | Buggy variants |
 
 #[doc(hidden)]
 pub mod api;
@@ -48,7 +52,7 @@ use quorum::Quorum;
 use supervisor::Supervisor;
 use voter::{Checkpoint, Voter};
 
-/// The system: never two leaders that both act.
+/// The correct implementation, in which two leaders can never both act.
 pub const LEADER: System = System {
     name: "leader",
     about: "leader election with leases for a singleton job; fencing tokens reject deposed leaders",
@@ -67,34 +71,34 @@ pub const LEADER: System = System {
     start: |node| start(node, CORRECT_RULES),
 };
 
-/// How long a lease lasts.
+/// The duration of a lease.
 const LEASE_DURATION: Duration = Duration::from_millis(800);
 
-/// The rules that a node keeps to.
+/// The safety mechanisms that a node uses. Buggy variants disable some of them.
 #[derive(Clone, Copy, Debug)]
 struct SafetyRules {
-    /// Whether the storage refuses a token that is older than one that it has seen.
+    /// Whether the storage rejects a token that is older than the newest token it has seen.
     enforces_fencing: bool,
-    /// What measures a lease.
+    /// The kind of clock that measures leases.
     clock_kind: ClockKind,
-    /// Whether a voter that is started again knows which tokens it has promised.
+    /// Whether a voter remembers its promised token after a restart.
     persists_promises: bool,
 }
 
-/// All of them.
+/// The rules of the correct implementation, with every safety mechanism enabled.
 const CORRECT_RULES: SafetyRules =
     SafetyRules { enforces_fencing: true, clock_kind: ClockKind::Monotonic, persists_promises: true };
 
-/// What measures a lease.
+/// The kind of clock that measures leases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ClockKind {
-    /// A clock that nobody sets.
+    /// A monotonic clock, which never jumps.
     Monotonic,
-    /// A clock that can be set.
+    /// The wall clock, which can jump.
     WallClock,
 }
 
-/// The time by which a node measures leases; clones are the same.
+/// The clock that a node uses to measure leases. Clones report the same time.
 #[derive(Clone, Debug)]
 enum LeaseClock {
     Monotonic(Instant),
@@ -110,37 +114,37 @@ impl LeaseClock {
     }
 }
 
-/// What nodes ask one another.
+/// A request from one node to another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Request {
-    /// May I lead with this token?
+    /// Requests the lease with this fencing token.
     Lease { token: u64 },
-    /// May I go on leading?
+    /// Requests an extension of the lease.
     Renew { token: u64 },
-    /// I did not get a majority: your vote is another's to have.
+    /// Releases the receiver's vote, because the sender did not win a majority.
     Release { token: u64 },
-    /// What does the storage hold?
+    /// Reads the stored checkpoint.
     Load { token: u64 },
-    /// Let the storage hold this.
+    /// Writes a checkpoint.
     Store(Checkpoint),
-    /// You lead, they say: act for a client of mine.
+    /// Forwards a client's job request to the presumed leader.
     Act,
 }
 
-/// What they answer.
+/// The response to a [`Request`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Reply {
     Granted,
     Loaded(Checkpoint),
     Stored,
-    /// No: the lease is another's, or the token is older than this one.
+    /// The request was rejected, because another node holds the lease or the request's token is older than `promised`.
     Refused {
         promised: u64,
     },
-    /// The disk failed.
+    /// The voter's disk failed.
     Failed,
     Acted(Act),
-    /// Nothing was done, for this reason.
+    /// The job returned no number, for the given reason.
     NotActed(String),
 }
 

@@ -1,4 +1,4 @@
-//! Asks all voters, this node's own among them, and awaits the yes of a majority.
+//! Sends a request to all voters, including the local voter, and waits for a majority to accept it.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,28 +10,29 @@ use crate::net::peers::{Peers, request_all};
 use crate::node::Node;
 use crate::node::monitor::InvariantMonitor;
 
-/// How long a voter may take.
+/// The timeout for a request to one voter.
 const VOTER_TIMEOUT: Duration = Duration::from_millis(250);
 
-/// How long the leader may take to act for another node's client; a client waits a second.
+/// The timeout for a job request that is forwarded to the leader. It is shorter than the client's timeout of one
+/// second.
 const FORWARD_TIMEOUT: Duration = Duration::from_millis(700);
 
-/// What others rely on that a voter remembers, as the monitor names it.
+/// The invariant monitor's labels for the state that a voter must keep across restarts.
 pub(super) const PROMISED_TOKEN_LABEL: &str = "promise to reject older fencing tokens";
 pub(super) const CHECKPOINT_LABEL: &str = "last job number";
 
-/// Why there was no majority.
+/// The reason why a request did not reach a majority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum QuorumError {
-    /// A voter that was needed knows of a higher token, or that the lease is another's.
+    /// A voter rejected the request, because it has seen a higher token or another node holds the lease.
     #[error("another node leads, or may lead")]
     Refused,
-    /// Too few answered.
+    /// Too few voters responded.
     #[error("no majority answered")]
     TooFewResponses,
 }
 
-/// The voters; clones are the same.
+/// A client for the set of all voters. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Quorum {
     pub(super) node_id: Arc<str>,
@@ -39,7 +40,7 @@ pub(super) struct Quorum {
     pub(super) majority: usize,
     peers: Peers<Request, Reply>,
     pub(super) voter: Voter,
-    /// The highest token that a voter refused for.
+    /// The highest promised token that a remote voter has reported in a rejection.
     highest_remote_token: Arc<AtomicU64>,
     monitor: InvariantMonitor,
 }
@@ -51,13 +52,13 @@ impl Quorum {
         Quorum { node_id, voter_ids, majority, peers, voter, highest_remote_token: Arc::default(), monitor }
     }
 
-    /// The highest token that this node has heard of.
+    /// Returns the highest token that this node has seen.
     pub(super) fn highest_token(&self) -> u64 {
         self.voter.promised_token().max(self.highest_remote_token.load(Ordering::Relaxed))
     }
 
-    /// Asks all, and awaits a majority that agrees. Returns the latest checkpoint among its answers, if they hold any.
-    /// Who refuses may be outvoted.
+    /// Sends `request` to all voters and waits for a majority to accept it, even if other voters reject it. Returns the
+    /// latest checkpoint in the replies, or the default checkpoint if the replies contain none.
     pub(super) async fn request_majority(&self, request: &Request) -> Result<Checkpoint, QuorumError> {
         let mut replies = request_all(&self.voter_ids, |voter| {
             let (quorum, request) = (self.clone(), request.clone());
@@ -79,7 +80,7 @@ impl Quorum {
         Ok(latest)
     }
 
-    /// Asks one voter; `None` if it does not answer in time.
+    /// Sends `request` to one voter. Returns `None` if the voter does not respond in time.
     async fn send_to_voter(&self, voter: &Arc<str>, request: Request) -> Option<Reply> {
         if *voter == self.node_id {
             let reply = self.voter.handle_request(voter, &request).await;
@@ -94,7 +95,8 @@ impl Quorum {
         Some(reply)
     }
 
-    /// Says what a voter promised: a token to one candidate, and what must be on its disk then.
+    /// Reports a voter's reply to the invariant monitor: the candidate that it voted for, and the state that must now
+    /// be on its disk.
     fn report_to_monitor(&self, voter: &Arc<str>, request: &Request, reply: &Reply) {
         match (request, reply) {
             (Request::Lease { token }, Reply::Granted) => {
@@ -108,7 +110,7 @@ impl Quorum {
         }
     }
 
-    /// Has the leader act; an `Err` says why it did not.
+    /// Forwards a job request to `leader`. An `Err` contains the reason why no number was returned.
     pub(super) async fn forward(&self, leader: &Arc<str>) -> Result<Act, String> {
         match self.peers.request(leader, Request::Act, FORWARD_TIMEOUT).await {
             Ok(Reply::Acted(act)) => Ok(act),

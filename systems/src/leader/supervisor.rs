@@ -1,4 +1,5 @@
-//! The supervisor of the job: every node has one, and the one whose node gets the lease has the job done until it ends.
+//! Acquires and renews the lease. Every node runs a supervisor, and the supervisor that holds the lease runs the job
+//! until the lease ends.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -15,19 +16,21 @@ use crate::node::monitor::InvariantMonitor;
 use crate::node::watched::Watched;
 use crate::node::{Node, spawn};
 
-/// How often a leader renews its lease.
+/// The interval at which the leader renews its lease.
 const RENEWAL_INTERVAL: Duration = Duration::from_millis(300);
 
-/// How long those who see a lease end wait at most before they stand for it: rarely do two stand at once.
+/// The maximum random delay between the end of a lease and a node's candidacy. The delay makes simultaneous candidates
+/// rare.
 const MAX_ELECTION_JITTER_MS: u64 = 200;
 
-/// How often a node looks whether the lease has ended: a clock that can be set is not waited for.
+/// The interval at which a node checks whether the lease has ended. The node polls instead of sleeping until the
+/// deadline, because a wall clock can jump.
 const LEASE_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// How many requests share a step of the job at most.
+/// The maximum number of requests in one batch of the job.
 const MAX_BATCH_SIZE: usize = 64;
 
-/// A node's supervisor.
+/// The task that competes for the lease and runs the job while this node is the leader.
 pub(super) struct Supervisor {
     quorum: Quorum,
     lease_clock: LeaseClock,
@@ -35,11 +38,11 @@ pub(super) struct Supervisor {
     rng: ChaCha8Rng,
 }
 
-/// The lease of a leader; clones are the same.
+/// The lease that this node holds as leader. Clones share the same expiry time.
 #[derive(Clone, Debug)]
 struct HeldLease {
     token: u64,
-    /// Until when it lasts; `None` if the leader has given it up.
+    /// The time at which the lease expires, or `None` if the leader has relinquished the lease.
     expires_at: Arc<Mutex<Option<Duration>>>,
 }
 
@@ -48,7 +51,8 @@ impl HeldLease {
         self.lock_expiry().is_none()
     }
 
-    /// A leader that has given up does not lead again with the same token.
+    /// Extends the lease to `until`, unless it has been relinquished. A leader that steps down never leads again with
+    /// the same token.
     fn extend(&self, until: Duration) {
         let mut expires_at = self.lock_expiry();
         *expires_at = expires_at.map(|_| until);
@@ -68,7 +72,7 @@ impl Supervisor {
         Supervisor { quorum, lease_clock, monitor: node.board.clone(), rng: node.rng.clone() }
     }
 
-    /// Stands for the lease whenever it ends, and has the job done while it is this node's.
+    /// Runs for election whenever the lease ends, and runs the job while this node holds the lease.
     pub(super) async fn supervise(mut self, job_channels: (mpsc::UnboundedReceiver<ReplySender>, Watched<bool>)) {
         let (mut requests, is_leader) = job_channels;
         loop {
@@ -94,14 +98,15 @@ impl Supervisor {
         }
     }
 
-    /// Asks a majority for the lease. It is counted from before the question, so that it ends here first.
+    /// Requests the lease from a majority. The lease period starts before the request is sent, so it expires on the
+    /// leader before it expires on any voter.
     async fn try_acquire_lease(&self) -> Option<HeldLease> {
         let expires_at = self.lease_clock.now() + LEASE_DURATION;
         let token = self.quorum.highest_token() + 1;
         if self.quorum.request_majority(&Request::Lease { token }).await.is_err() {
             let quorum = self.quorum.clone();
             spawn(async move {
-                // Who does not hear of it waits until the lease has ended.
+                // The release is best effort. A voter that misses it waits for the lease to expire.
                 let _result = quorum.request_majority(&Request::Release { token }).await;
             });
             return None;
@@ -109,9 +114,11 @@ impl Supervisor {
         Some(HeldLease { token, expires_at: Arc::new(Mutex::new(Some(expires_at))) })
     }
 
-    /// Has the job done, step by step, until the lease is given up: a process can't look at its lease at the very moment at
-    /// which it acts. Returns whether to stand again at once: some voter has promised a higher token to somebody who did not
-    /// get a majority, and follows only one that is higher still.
+    /// Runs batches of the job until the lease is relinquished. The lease can still expire during a batch, because a
+    /// process cannot check its lease and act atomically.
+    ///
+    /// Returns `true` if the node should run for election again immediately. This happens when a voter has promised a
+    /// higher token to a failed candidate and now accepts only a token that is higher still.
     async fn lead(&self, lease: &HeldLease, requests: &mut mpsc::UnboundedReceiver<ReplySender>) -> bool {
         while !lease.is_relinquished() {
             if self.quorum.highest_token() > lease.token {
@@ -125,7 +132,7 @@ impl Supervisor {
         false
     }
 
-    /// Tells who asks that this node does not lead, until it is time to stand.
+    /// Rejects job requests, because this node is not the leader, until it is time to run for election.
     async fn reject_until_election(&mut self, requests: &mut mpsc::UnboundedReceiver<ReplySender>) {
         let jitter = Duration::from_millis(self.rng.random_range(0..MAX_ELECTION_JITTER_MS));
         let mut ended_at = None;
@@ -137,14 +144,14 @@ impl Supervisor {
                 return;
             }
             if let Ok(Some(reply_sender)) = tokio::time::timeout(LEASE_POLL_INTERVAL, requests.recv()).await {
-                // Whoever asked may have given up.
+                // The requester may have timed out, so a send error is ignored.
                 let _send_result = reply_sender.send(Err(format!("{} does not lead", self.quorum.node_id)));
             }
         }
     }
 }
 
-/// Renews the lease until it is given up, because another has it or because it has ended.
+/// Renews the lease periodically. Relinquishes the lease when a renewal is refused or the lease expires.
 async fn renew(quorum: Quorum, lease: HeldLease, lease_clock: LeaseClock) {
     while !lease.is_relinquished() {
         tokio::time::sleep(RENEWAL_INTERVAL).await;

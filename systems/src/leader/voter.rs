@@ -1,7 +1,7 @@
-//! What one node promised of leases and tokens, and its copy of the job's state.
+//! A voter grants leases, tracks the highest fencing token, and stores a replica of the job's state.
 //!
-//! A promise is durable before it is given. Until when a lease lasts is not: a node that was started again waits for as long
-//! as any lease that it may have granted before (Gray and Cheriton, section 2).
+//! A voter persists a token before granting it. The lease's expiry time is not persisted. Instead, a restarted voter
+//! waits for one full lease period, in case it granted a lease before the restart (Gray and Cheriton, section 2).
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -12,33 +12,35 @@ use super::{LEASE_DURATION, LeaseClock, Reply, Request, SafetyRules};
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
 
-/// The job's state: the last number, and the token of who stored it. Of two the greater is the later one.
+/// The job's state: the last allocated number and the token of the leader that stored it. A later checkpoint compares
+/// as greater.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
     pub(super) token: u64,
     pub(super) number: u64,
 }
 
-/// What survives a crash.
+/// The voter state that survives a crash.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct DurableState {
-    /// The highest token that was promised: no lower one is granted any more.
+    /// The highest token that this voter has promised. Lower tokens are no longer granted.
     promised: u64,
     stored: Checkpoint,
 }
 
-/// A lease that was granted, as far as this node knows.
+/// The most recent lease that this voter granted.
 #[derive(Clone, Debug)]
 struct Lease {
-    /// Whose it is; unknown after a restart.
+    /// The lease holder, or `None` after a restart.
     leader: Option<Arc<str>>,
     expires_at: Duration,
 }
 
-/// The voter; clones are the same.
+/// A handle to one node's voter. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Voter {
-    /// Who is answered: a sync takes time, and the next in turn finds durable what this one changed.
+    /// Serializes requests. A sync takes time, and each request must see the previous request's changes only after they
+    /// are durable.
     request_lock: Arc<tokio::sync::Mutex<()>>,
     state: Arc<Mutex<(DurableState, Lease)>>,
     journal: Journal<DurableState>,
@@ -60,28 +62,28 @@ impl Voter {
         Ok(Voter { request_lock, state, journal, lease_clock, enforces_fencing: rules.enforces_fencing })
     }
 
-    /// Whose lease this node granted last, if it knows.
+    /// Returns the node to which this voter last granted the lease, if known.
     pub(super) fn leader(&self) -> Option<Arc<str>> {
         self.state().1.leader.clone()
     }
 
-    /// When the lease ends that this node granted last, by its own watch.
+    /// Returns the expiry time of the last granted lease, according to this voter's clock.
     pub(super) fn lease_expiry(&self) -> Duration {
         self.state().1.expires_at
     }
 
-    /// The highest token that was promised here.
+    /// Returns the highest token that this voter has promised.
     pub(super) fn promised_token(&self) -> u64 {
         self.state().0.promised
     }
 
-    /// The token and the number that were stored here last.
+    /// Returns the token and number of the stored checkpoint.
     pub(super) fn stored_checkpoint(&self) -> (u64, u64) {
         let Checkpoint { token, number } = self.durable_state().stored;
         (token, number)
     }
 
-    /// Answers what concerns the lease and the storage.
+    /// Handles a lease or storage request. A disk error is reported as `Reply::Failed`.
     pub(super) async fn handle_request(&self, from: &Arc<str>, request: &Request) -> Reply {
         let _guard = self.request_lock.lock().await;
         let result = match *request {
@@ -95,7 +97,7 @@ impl Voter {
         result.unwrap_or(Reply::Failed)
     }
 
-    /// A token is granted once, and only if no other node's lease lasts.
+    /// Grants a new lease if `token` is higher than all earlier tokens and no other node holds an unexpired lease.
     async fn handle_lease_request(&self, from: &Arc<str>, token: u64) -> Result<Reply, DiskError> {
         let promised = self.promised_token();
         let is_held_by_other_node =
@@ -106,14 +108,15 @@ impl Voter {
         self.grant(from, token).await
     }
 
-    /// Whoever has the lease of a majority may have it from this node, too.
+    /// Renews the lease unless the token is outdated. The sender already won a majority, so this voter may grant the
+    /// renewal even if it did not vote for the sender.
     async fn renew(&self, from: &Arc<str>, token: u64) -> Result<Reply, DiskError> {
         let promised = self.promised_token();
         if token < promised { Ok(Reply::Refused { promised }) } else { self.grant(from, token).await }
     }
 
-    /// Ends a lease that was granted in vain. Without this, candidates that stand one after another keep their votes from
-    /// each other for as long as a lease lasts, and nobody ever has a majority.
+    /// Ends a lease that was granted to a failed candidate. Without this step, successive candidates could each hold
+    /// some votes for a full lease period, and no candidate would ever win a majority.
     fn release(&self, from: &Arc<str>, token: u64) -> Reply {
         let mut state = self.state();
         let (DurableState { promised, .. }, lease) = &mut *state;
@@ -128,7 +131,7 @@ impl Voter {
         if self.enforces_fencing && token < durable.promised {
             return Ok(Reply::Refused { promised: durable.promised });
         }
-        // What was loaded is what this leader builds on: nothing of an older one may come after it.
+        // The leader builds on the loaded value, so writes from older leaders must be rejected from now on.
         self.persist(DurableState { promised: durable.promised.max(token), ..durable }).await?;
         Ok(Reply::Loaded(durable.stored))
     }
@@ -139,7 +142,7 @@ impl Voter {
         if self.enforces_fencing && checkpoint.token < durable.promised {
             return Ok(Reply::Refused { promised: durable.promised });
         }
-        // A message of the same leader that was overtaken on the way is not to undo its successor.
+        // A reordered write from the same leader must not overwrite a later write.
         let is_stale = checkpoint.token == durable.stored.token && checkpoint.number <= durable.stored.number;
         let stored = if is_stale { durable.stored } else { checkpoint };
         self.persist(DurableState { promised: durable.promised.max(checkpoint.token), stored }).await?;
@@ -195,7 +198,7 @@ mod tests {
             Voter::open(&self.disk.disk(), LeaseClock::WallClock(self.clock.clone()), self.rules).unwrap()
         }
 
-        /// A voter that grants whatever is asked first.
+        /// Opens a voter and advances the clock past its startup wait, so that it grants the first lease request.
         fn open_ready_voter(&self) -> Voter {
             let voter = self.open();
             self.clock.jump(800);

@@ -1,4 +1,5 @@
-//! Weakened variants: a lease without a fence, one that clocks that can be set measure, and votes that a restart forgets.
+//! Buggy variants of `leader`: leases without fencing, leases timed by the wall clock, and votes that are lost on
+//! restart.
 
 use super::{CORRECT_RULES, ClockKind, LEADER, SafetyRules, start};
 use crate::system::description::{Failure, SystemDescription};
@@ -13,7 +14,8 @@ const FENCING_FIX: &str =
 
 const FENCING_COST: &str = "The storage must persist the highest token it has seen and check it on every access.";
 
-/// What no lease prevents: to act takes time, and the lease may end before the act has.
+/// The failure that a lease alone cannot prevent: an action takes time, and the lease can expire before the action
+/// completes.
 const LATE_WRITE: Failure = Failure {
     anomalies: SPLIT_BRAIN_ANOMALIES,
     steps: &[
@@ -27,7 +29,7 @@ const LATE_WRITE: Failure = Failure {
     cost: FENCING_COST,
 };
 
-/// Weakened: the storage does not look at tokens.
+/// A buggy variant whose storage does not check fencing tokens.
 pub const LEADER_NO_FENCE: System = System {
     name: "leader-no-fence",
     about: "`leader` without fencing: the storage accepts writes with an outdated token",
@@ -42,7 +44,7 @@ pub const LEADER_NO_FENCE: System = System {
     ..LEADER
 };
 
-/// Weakened: the same, and leases are measured by clocks that can be set.
+/// A buggy variant that does not check fencing tokens and also times leases with the wall clock.
 pub const LEADER_WALL_CLOCK: System = System {
     name: "leader-wall-clock",
     about: "`leader` without fencing, and with leases timed by each node's wall clock",
@@ -74,7 +76,7 @@ pub const LEADER_WALL_CLOCK: System = System {
     ..LEADER
 };
 
-/// Weakened: a voter that is started again has forgotten what it promised, and votes again.
+/// A buggy variant in which a restarted voter forgets its vote and can vote again.
 pub const LEADER_DOUBLE_VOTE: System = System {
     name: "leader-double-vote",
     about: "`leader`, but votes are not persisted, so a restarted node can vote twice for one token",

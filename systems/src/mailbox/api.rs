@@ -1,4 +1,5 @@
-//! The HTTP interface: `POST /mail/{node}` sends a message to that node, `GET /mail` shows what has arrived at this one.
+//! The HTTP API for mailboxes. `POST /mail/{node}` sends a message to that node, and `GET /mail` lists the messages
+//! that this node has received.
 
 use axum::Router;
 use axum::extract::{Path, State};
@@ -9,7 +10,7 @@ use axum::routing::{get, post};
 use super::{ConnectionId, Mailbox};
 use crate::net::json;
 
-/// The routes of a node.
+/// Builds a node's HTTP router.
 pub(super) fn router(mailbox: Mailbox) -> Router {
     Router::new()
         .route("/mail", get(list_received))
@@ -18,7 +19,7 @@ pub(super) fn router(mailbox: Mailbox) -> Router {
         .with_state(mailbox)
 }
 
-/// That it was handed to the link is all that is known.
+/// Sends a message. Success means only that the message was handed to the link, not that it was delivered.
 async fn send(State(mailbox): State<Mailbox>, Path(node): Path<String>, text: String) -> Response {
     if node == *mailbox.node_id {
         mailbox.inbox.deliver(mailbox.node_id.clone(), ConnectionId::default(), text);

@@ -1,4 +1,4 @@
-//! The way from this node to one other: a link, and which of its connections is the present one.
+//! The outgoing channel to one peer, which tracks the current connection to that peer.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -8,28 +8,28 @@ use super::{ConnectionId, PeerMessage};
 use crate::net::peers::Peers;
 use crate::node::spawn;
 
-/// How long the other has to answer a beat, and a link to open.
+/// The timeout for a heartbeat or acknowledgment, and for opening a connection.
 const PEER_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// Between two beats, and between two times that a message is sent.
+/// The interval between heartbeats, and between retries of a message.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// How a message is delivered.
+/// The delivery strategy for messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Delivery {
-    /// It is sent once, behind those before it.
+    /// Each message is sent once, after all earlier messages.
     Once,
-    /// It is sent until it is acknowledged, whatever becomes of the others.
+    /// Each message is retried until it is acknowledged, independently of other messages.
     Resent,
 }
 
-/// The way; clones are the same.
+/// The outgoing channel to one peer. Clones share the same connection counter.
 #[derive(Clone, Debug)]
 pub(super) struct PeerChannel {
     peers: Peers<PeerMessage, bool>,
     to: Arc<str>,
     incarnation: u64,
-    /// The number of the present connection.
+    /// The sequence number of the current connection.
     connection_number: Arc<AtomicU64>,
     delivery: Delivery,
 }
@@ -46,7 +46,8 @@ impl PeerChannel {
         channel
     }
 
-    /// Beats, so that a connection that died in silence is given up: the link opens another, which gets another number.
+    /// Sends heartbeats to detect a connection that failed silently. After a failure, the link reconnects and the
+    /// connection number increases.
     async fn run_heartbeats(self) {
         loop {
             if self.peers.request(&self.to, PeerMessage::Beat, PEER_TIMEOUT).await.is_err() {
@@ -56,7 +57,7 @@ impl PeerChannel {
         }
     }
 
-    /// Hands a message to the link.
+    /// Sends a message in a background task.
     pub(super) fn send(&self, text: String) {
         let channel = self.clone();
         match self.delivery {
@@ -66,7 +67,8 @@ impl PeerChannel {
         }
     }
 
-    /// Tasks begin in the order in which they are spawned, and the link keeps the order of those who wait for it.
+    /// Sends a message without retrying. Order is preserved, because tasks start in spawn order and the link serves
+    /// waiting senders in FIFO order.
     async fn send_once(self, text: String) {
         self.peers.send_one_way(&self.to, self.build_message(text), PEER_TIMEOUT).await;
     }

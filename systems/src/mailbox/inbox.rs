@@ -1,23 +1,24 @@
-//! What has arrived at a node, in the order of its arrival. It is in memory only.
+//! A node's inbox, which stores received messages in arrival order. The inbox is not persisted.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use super::{ConnectionId, Letter};
 
-/// The mailbox; clones are the same.
+/// A node's inbox. Clones share the same messages.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Inbox(Arc<Mutex<InboxState>>);
 
 #[derive(Debug, Default)]
 struct InboxState {
     messages: Vec<Letter>,
-    /// The latest connection of each sender.
+    /// The newest connection seen from each sender.
     latest_connections: BTreeMap<Arc<str>, ConnectionId>,
 }
 
 impl Inbox {
-    /// Takes a message, unless its sender has opened another connection since: what was sent there may be here already.
+    /// Stores a message, unless a message has already arrived on a newer connection from the same sender. Storing it in
+    /// that case would violate FIFO order.
     pub(super) fn deliver(&self, from: Arc<str>, connection: ConnectionId, text: String) {
         let mut state = self.lock_state();
         let latest = state.latest_connections.entry(from.clone()).or_default();
@@ -28,7 +29,7 @@ impl Inbox {
         state.messages.push(Letter { from, text });
     }
 
-    /// All messages.
+    /// Returns all received messages in arrival order.
     pub(super) fn messages(&self) -> Vec<Letter> {
         self.lock_state().messages.clone()
     }

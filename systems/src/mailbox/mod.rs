@@ -1,16 +1,15 @@
-//! `mailbox`: messages between nodes with what a plain link promises, and no more.
+//! `mailbox`: messaging between nodes that guarantees only FIFO order.
 //!
-//! Messages of one node to another arrive in the order in which they were sent. They may not arrive at all, or twice,
-//! and
-//! nothing is promised of messages of different pairs. Sources: the guarantees of signals between two Erlang processes
-//! (Erlang reference manual, processes, "delivery of signals"); FIFO channels, Lamport 1978; PRAM, Lipton and Sandberg
-//! 1988.
+//! Messages from one node to another arrive in the order in which they were sent. A message may be lost or duplicated,
+//! and there is no ordering between different pairs of nodes. Sources: the guarantees for signals between two Erlang
+//! processes (Erlang reference manual, processes, "delivery of signals"); FIFO channels, Lamport 1978; PRAM, Lipton and
+//! Sandberg 1988.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | `channel` | the way from this node to one other |
-//! | `inbox` | what has arrived |
-//! | [`api`], [`client`] | the HTTP interface, and the client for it |
+//! | `channel` | The outgoing channel to one peer |
+//! | `inbox` | The received messages |
+//! | [`api`], [`client`] | The HTTP API and its client |
 
 #[doc(hidden)]
 pub mod api;
@@ -35,10 +34,10 @@ use channel::{Delivery, PeerChannel};
 use inbox::Inbox;
 pub use netsplit_runtime::clients::mailbox::Letter;
 
-/// Everything but messages that are overtaken.
+/// The faults under which FIFO order is guaranteed: the minimum set, except for message reordering.
 const ORDER_PRESERVING_FAULTS: &[&str] = &minimum_without("reordering");
 
-/// The system: what a node sends to another arrives in order, if it arrives.
+/// The correct implementation. Messages from one node to another arrive in order, if they arrive at all.
 pub const MAILBOX: System = System {
     name: "mailbox",
     about: "node-to-node messaging with FIFO order per pair of nodes; messages may be lost or duplicated",
@@ -67,7 +66,7 @@ pub const MAILBOX: System = System {
     start: |node| start(node, Delivery::Once),
 };
 
-/// Weakened: what was not acknowledged is sent again, and the next does not wait for it.
+/// A buggy variant that retries unacknowledged messages without holding back later messages.
 pub const MAILBOX_RESEND: System = System {
     name: "mailbox-resend",
     about: "`mailbox`, but each message is retried until acknowledged, and later messages do not wait for it",
@@ -92,16 +91,18 @@ pub const MAILBOX_RESEND: System = System {
     ..MAILBOX
 };
 
-/// What nodes say to one another.
+/// A message from one node to another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum PeerMessage {
-    /// Are you there?
+    /// A heartbeat.
     Beat,
-    /// A message, and over which of the sender's connections it comes, all its incarnations together.
+    /// A mailbox message, tagged with the sender's current connection. Connection IDs are ordered across all of the
+    /// sender's incarnations.
     Mail { link: ConnectionId, letter: String },
 }
 
-/// A connection of a sender: in which incarnation, and which one in that. A later one is greater.
+/// Identifies a connection by the sender's incarnation and a sequence number within that incarnation. A later
+/// connection compares as greater.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct ConnectionId {
     #[serde(rename = "life")]
@@ -109,7 +110,7 @@ struct ConnectionId {
     number: u64,
 }
 
-/// A node; clones are the same.
+/// A handle to one node's mailbox. Clones share the same state.
 #[derive(Clone, Debug)]
 struct Mailbox {
     node_id: Arc<str>,

@@ -1,4 +1,5 @@
-//! The HTTP interface: `PUT /jobs/{name}` with a text, `GET /jobs/{name}` for how often each of its words occurs.
+//! The HTTP API for word counts. `PUT /jobs/{name}` submits a text, and `GET /jobs/{name}` returns the count of each
+//! word.
 
 use axum::Router;
 use axum::extract::{Path, State as Of};
@@ -11,7 +12,7 @@ use crate::net::call::CallError;
 use crate::net::call::Unavailable;
 use crate::net::json;
 
-/// The routes of a node.
+/// Builds a node's HTTP router.
 pub(super) fn router(node: MapReduceNode) -> Router {
     Router::new()
         .route("/jobs/{name}", put(submit).get(get_result))
@@ -28,7 +29,7 @@ async fn submit(Of(node): Of<MapReduceNode>, Path(job): Path<String>, text: Stri
     }
 }
 
-/// The counts; `null` for a job that nobody submitted, and 503 for one that is not done.
+/// Responds with the word counts, with `null` for an unknown job, or with status 503 for an unfinished job.
 async fn get_result(Of(node): Of<MapReduceNode>, Path(job): Path<String>) -> Response {
     let coordinator_id = node.coordinator_for(&job).clone();
     match node.send_request(&coordinator_id, Request::Ask { job }, REQUEST_TIMEOUT).await {

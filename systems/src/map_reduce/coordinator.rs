@@ -1,5 +1,5 @@
-//! The coordinator of jobs: each is on this node's disk before it is accepted, and is worked on in every incarnation of the node until
-//! its result is there, too.
+//! The job coordinator. It persists each job before accepting it, and resumes the job after every restart until the
+//! result is also on disk.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -14,28 +14,28 @@ use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
 use crate::node::spawn;
 
-/// Between two looks at what the reducers hold.
+/// The delay between polls of the reducers, and between attempts to persist a result.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// What became of a job.
+/// The status of a job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum State {
-    /// Nobody submitted it.
+    /// The job was never submitted.
     Unknown,
-    /// It is worked on.
+    /// The job is in progress.
     Running,
-    /// It is done.
+    /// The job finished with these word counts.
     Done(Counts),
 }
 
-/// A record of the journal.
+/// An entry in the coordinator's journal.
 #[derive(Debug, Serialize, Deserialize)]
 enum JournalEntry {
     Submitted(String, String),
     Done(String, Counts),
 }
 
-/// The jobs of this node; clones are the same.
+/// The jobs that this node coordinates. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Coordinator {
     jobs: Arc<Mutex<BTreeMap<String, State>>>,
@@ -43,7 +43,8 @@ pub(super) struct Coordinator {
 }
 
 impl Coordinator {
-    /// With the jobs of earlier incarnations that are not done, and their texts.
+    /// Recovers the coordinator from its journal. Also returns the input text of each unfinished job, keyed by job
+    /// name.
     pub(super) fn open(disk: &Disk) -> Result<(Coordinator, BTreeMap<String, String>), JournalError> {
         let (journal, records) = Journal::open(disk, "jobs")?;
         let (mut jobs, mut unfinished) = (BTreeMap::new(), BTreeMap::new());
@@ -66,7 +67,7 @@ impl Coordinator {
         self.jobs().get(job).cloned().unwrap_or(State::Unknown)
     }
 
-    /// Appends a record, for whoever syncs next, and takes note of the state.
+    /// Appends `record` to the journal without syncing, and updates the job's state in memory.
     fn record_state(&self, job: &str, state: State, record: &JournalEntry) -> Result<(), DiskError> {
         self.journal.append(record)?;
         self.jobs().insert(job.to_owned(), state);
@@ -79,18 +80,19 @@ impl Coordinator {
 }
 
 impl MapReduceNode {
-    /// Takes a job on, once; it is on disk when this returns.
+    /// Accepts and starts a job, unless it is already known. The job is durable when this method returns.
     pub(super) async fn submit(&self, job: String, text: String) -> Result<(), DiskError> {
         if self.coordinator.state(&job) == State::Unknown {
             let record = JournalEntry::Submitted(job.clone(), text.clone());
             self.coordinator.record_state(&job, State::Running, &record)?;
             spawn(self.clone().run_job(job, text));
         }
-        // A request that came twice is not to be answered before the first one's record is durable.
+        // Sync even for a duplicate request, which must not be acknowledged before the original request's record is
+        // durable.
         self.coordinator.journal.sync().await
     }
 
-    /// Has chunks mapped until every reducer holds all, and adds up.
+    /// Assigns chunks to workers until every reducer has every chunk, and then persists the total counts.
     pub(super) async fn run_job(self, job: String, text: String) {
         let chunks = split_into_chunks(&text);
         let counts = loop {
@@ -112,7 +114,8 @@ impl MapReduceNode {
         self.coordinator.jobs().insert(job, State::Done(counts));
     }
 
-    /// The chunks that some reducer lacks, and the counts of all reducers, if all answered.
+    /// Polls all reducers. Returns the chunks that any responding reducer lacks, and the total counts if every reducer
+    /// responded.
     async fn poll_reducers(&self, job: &str, chunk_count: usize) -> (BTreeSet<u32>, Option<Counts>) {
         let request = Request::Collect { job: job.to_owned() };
         let received =
@@ -133,7 +136,7 @@ impl MapReduceNode {
         (missing, partial_counts.map(|partial_counts| sum_counts(&partial_counts)))
     }
 
-    /// Gives a chunk to one worker after another until one says that it is done.
+    /// Assigns a chunk to each worker in turn until a worker completes it or all workers have been tried.
     async fn assign_chunk(&self, job: &str, chunk: u32, text: &str) {
         let request = Request::Map { job: job.to_owned(), chunk, text: text.to_owned() };
         for worker in self.all_nodes.iter().cycle().skip(chunk as usize).take(self.all_nodes.len()) {

@@ -1,17 +1,18 @@
-//! `map-reduce`: counts the words of a text that is cut into chunks, with workers that crash and messages that come twice.
+//! `map-reduce`: counts the words in a text that is split into chunks, tolerating worker crashes and duplicate
+//! messages.
 //!
-//! A job's *coordinator* gives each chunk to a worker, and again to another until it is done. A *worker* maps its chunk: it
-//! counts the words, and delivers each reducer its share, again until that is acknowledged. A *reducer* keeps what it was
-//! delivered by the chunk's number, so that it counts once however often it comes; what it held is gone when it crashes, and
-//! then the chunks are mapped again. Source: Dean and Ghemawat, OSDI 2004, sections 3.1 and 3.3.
+//! A job's *coordinator* assigns each chunk to a worker, and reassigns the chunk until it is done. A *worker* counts
+//! the words in its chunk and sends each reducer its partition of the counts, retrying if there is no acknowledgment. A
+//! *reducer* stores deliveries by chunk number, so duplicates count only once. A reducer loses its data when it
+//! crashes, and the chunks are then mapped again. Source: Dean and Ghemawat, OSDI 2004, sections 3.1 and 3.3.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | `words` | cutting, counting, and which reducer counts a word |
-//! | `reducer` | what was delivered to this node, by job and chunk |
-//! | `worker` | maps a chunk, and delivers |
-//! | `coordinator` | this node's jobs, durably, until each is done |
-//! | [`api`], [`client`] | the HTTP interface, and the client for it |
+//! | `words` | Splits text, counts words, and assigns words to reducers |
+//! | `reducer` | Stores the counts delivered to this node, by job and chunk |
+//! | `worker` | Maps a chunk and delivers the counts |
+//! | `coordinator` | Persists this node's jobs and runs them to completion |
+//! | [`api`], [`client`] | The HTTP API and its client |
 
 #[doc(hidden)]
 pub mod api;
@@ -41,7 +42,7 @@ use coordinator::{Coordinator, State};
 use reducer::{DeliveryKey, Reducer};
 pub use words::Counts;
 
-/// The system: every count is exact.
+/// The correct implementation, in which every count is exact.
 pub const MAP_REDUCE: System = System {
     name: "map-reduce",
     about: "MapReduce word count with at-least-once delivery; reducers deduplicate by chunk ID",
@@ -60,7 +61,7 @@ pub const MAP_REDUCE: System = System {
     start: |node| start(node, DeliveryKey::ByChunk),
 };
 
-/// Weakened: a reducer adds up whatever it is delivered.
+/// A buggy variant whose reducers add up every delivery, including duplicates.
 pub const MAP_REDUCE_NO_IDS: System = System {
     name: "map-reduce-no-ids",
     about: "`map-reduce` without deduplication: reducers add up every delivery",
@@ -86,38 +87,38 @@ pub const MAP_REDUCE_NO_IDS: System = System {
     ..MAP_REDUCE
 };
 
-/// How long a node may take that another asks.
+/// The timeout for a request to another node.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// How long a worker may take: it delivers more than once.
+/// The timeout for mapping a chunk. It is longer than other timeouts, because the worker may retry its deliveries.
 const MAP_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What nodes ask one another.
+/// A request from one node to another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Request {
-    /// Coordinate this job.
+    /// Submits a job to its coordinator.
     Submit { job: String, text: String },
-    /// What became of it?
+    /// Queries the status of a job.
     Ask { job: String },
-    /// Count the words of this chunk, and deliver the counts.
+    /// Instructs a worker to count the words in a chunk and deliver the counts.
     Map { job: String, chunk: u32, text: String },
-    /// So often do your words occur in this chunk.
+    /// Delivers a reducer's partition of the word counts for one chunk.
     Deliver { job: String, chunk: u32, counts: Counts },
-    /// What do you hold of this job?
+    /// Queries a reducer for the chunks and counts that it has received for a job.
     Collect { job: String },
 }
 
-/// What they answer.
+/// The response to a [`Request`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Reply {
     Done,
     State(State),
-    /// Of which chunks a reducer holds the counts, and what they come to.
+    /// The chunks that a reducer has received, and the sum of their counts.
     Held(BTreeSet<u32>, Counts),
     Failed(String),
 }
 
-/// A node; clones are the same.
+/// A node that acts as coordinator, worker and reducer. Clones share the same state.
 #[derive(Clone, Debug)]
 struct MapReduceNode {
     node_id: Arc<str>,
@@ -128,14 +129,14 @@ struct MapReduceNode {
     monitor: InvariantMonitor,
 }
 
-/// What others rely on that a coordinator's disk has, as the monitor names it.
+/// The invariant monitor's label for an accepted job, which the coordinator must keep across restarts.
 const JOB_LABEL: &str = "job";
 
 impl MapReduceNode {
-    /// Asks a node, which may be this one.
+    /// Sends `request` to a node, which may be the local node.
     async fn send_request(&self, target: &Arc<str>, request: Request, timeout: Duration) -> Result<Reply, CallError> {
         if *target == self.node_id {
-            // A node that gives itself work goes through the same door as its peers.
+            // Local requests use the same handler as requests from peers.
             return Ok(Box::pin(self.clone().handle_request(request)).await);
         }
         let submitted_job = if let Request::Submit { job, .. } = &request { Some(job.clone()) } else { None };
@@ -168,7 +169,7 @@ impl MapReduceNode {
         }
     }
 
-    /// The node that coordinates a job.
+    /// Returns the node that coordinates `job`.
     fn coordinator_for(&self, job: &str) -> &Arc<str> {
         &self.all_nodes[crc32fast::hash(job.as_bytes()) as usize % self.all_nodes.len()]
     }

@@ -1,23 +1,24 @@
-//! A reducer: the counts that were delivered to this node. They are in memory only; the chunks are on the coordinator's disk.
+//! The reducer stores the counts that workers deliver to this node. The counts are only in memory, because they can be
+//! recomputed from the text on the coordinator's disk.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use super::words::{Counts, sum_counts};
 
-/// By what a delivery is distinguished from another.
+/// Selects the key under which a reducer stores each delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum DeliveryKey {
-    /// By its chunk.
+    /// Deliveries are keyed by chunk number, so a duplicate replaces the original.
     ByChunk,
-    /// By its place among all deliveries: each is another.
+    /// Deliveries are keyed by arrival order, so a duplicate is counted again.
     ByArrival,
 }
 
-/// The deliveries of one job.
+/// The counts delivered for one job, by delivery key.
 type Deliveries = BTreeMap<u32, Counts>;
 
-/// The reducer; clones are the same.
+/// One node's reducer. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Reducer {
     jobs: Arc<Mutex<BTreeMap<String, Deliveries>>>,
@@ -29,7 +30,7 @@ impl Reducer {
         Reducer { jobs: Arc::default(), delivery_key }
     }
 
-    /// Takes what a worker counted in a chunk.
+    /// Stores the counts that a worker computed for a chunk.
     pub(super) fn deliver(&self, job: &str, chunk: u32, counts: Counts) {
         let mut jobs = self.jobs();
         let deliveries = jobs.entry(job.to_owned()).or_default();
@@ -41,7 +42,7 @@ impl Reducer {
         deliveries.insert(key, counts);
     }
 
-    /// Which deliveries it has of a job, and what they come to.
+    /// Returns the keys of the deliveries received for `job`, and the sum of their counts.
     pub(super) fn collect_counts(&self, job: &str) -> (BTreeSet<u32>, Counts) {
         let jobs = self.jobs();
         let Some(deliveries) = jobs.get(job) else { return (BTreeSet::new(), Counts::new()) };

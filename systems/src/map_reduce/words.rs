@@ -1,17 +1,17 @@
-//! Texts: cut into chunks, counted, and shared out among reducers.
+//! Splits a text into chunks, counts the words, and partitions the counts among reducers.
 
 pub use netsplit_runtime::clients::map_reduce::Counts;
 
-/// How many words a chunk has.
+/// The maximum number of words in a chunk.
 const WORDS_PER_CHUNK: usize = 8;
 
-/// The chunks of a text, in order: the same text gives the same chunks, so that a chunk's number names it.
+/// Splits `text` into chunks. The split is deterministic, so a chunk's index identifies the chunk.
 pub(super) fn split_into_chunks(text: &str) -> Vec<String> {
     let words: Vec<&str> = text.split_whitespace().collect();
     words.chunks(WORDS_PER_CHUNK).map(|words| words.join(" ")).collect()
 }
 
-/// How often each word occurs in a chunk.
+/// Counts the occurrences of each word in a chunk.
 pub(super) fn count_words(chunk: &str) -> Counts {
     chunk.split_whitespace().fold(Counts::new(), |mut counts, word| {
         *counts.entry(word.to_owned()).or_default() += 1;
@@ -19,7 +19,7 @@ pub(super) fn count_words(chunk: &str) -> Counts {
     })
 }
 
-/// What each of `reducer_count` is to count of these: every word is counted by one of them.
+/// Partitions `counts` among the reducers by hashing each word, so that exactly one reducer counts each word.
 pub(super) fn partition_counts(counts: Counts, reducer_count: usize) -> Vec<Counts> {
     let mut partitions = vec![Counts::new(); reducer_count];
     for (word, count) in counts {
@@ -28,7 +28,7 @@ pub(super) fn partition_counts(counts: Counts, reducer_count: usize) -> Vec<Coun
     partitions
 }
 
-/// The sum of many counts.
+/// Adds up several sets of word counts.
 pub(super) fn sum_counts<'c>(partial_counts: impl IntoIterator<Item = &'c Counts>) -> Counts {
     partial_counts.into_iter().flatten().fold(Counts::new(), |mut sum, (word, count)| {
         *sum.entry(word.clone()).or_default() += count;

@@ -1,4 +1,4 @@
-//! A worker: counts the words of a chunk and delivers the counts, at least once.
+//! The worker counts the words in a chunk and delivers the counts with at-least-once semantics.
 
 use std::sync::Arc;
 
@@ -7,11 +7,11 @@ use futures::future::join_all;
 use super::words::{Counts, count_words, partition_counts};
 use super::{MapReduceNode, REQUEST_TIMEOUT, Reply, Request};
 
-/// How often a delivery is tried, until the coordinator has to see to it.
+/// The maximum number of attempts for one delivery. After that, the coordinator must reassign the chunk.
 const MAX_DELIVERY_ATTEMPTS: usize = 3;
 
 impl MapReduceNode {
-    /// Counts a chunk, and delivers every reducer its share, if only to say that it has none.
+    /// Counts the words in a chunk and sends each reducer its partition, even if the partition is empty.
     pub(super) async fn map_chunk(&self, job: String, chunk: u32, text: &str) {
         let partitions = partition_counts(count_words(text), self.all_nodes.len());
         let deliveries = self.all_nodes.iter().zip(partitions);
@@ -21,7 +21,7 @@ impl MapReduceNode {
     async fn deliver(&self, reducer: &Arc<str>, job: &str, chunk: u32, counts: Counts) {
         let request = Request::Deliver { job: job.to_owned(), chunk, counts };
         for _ in 0..MAX_DELIVERY_ATTEMPTS {
-            // No answer does not mean that it was not delivered.
+            // A request that timed out may still have been delivered, so a retry can create a duplicate.
             if let Ok(Reply::Done) = self.send_request(reducer, request.clone(), REQUEST_TIMEOUT).await {
                 return;
             }

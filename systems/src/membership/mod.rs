@@ -1,10 +1,11 @@
-//! Membership: who the other nodes are, and which of them answer.
+//! Peer discovery and failure detection with heartbeats.
 //!
-//! A node knows one other by name, the seed. Nodes beat to all that they know, and every beat and every answer names all
-//! that its sender knows: connecting is transitive, as in Erlang's distribution. A node is up from its first answer, and
-//! down when it has missed three beats in a row. Only an answered beat counts: a node that is merely heard may not hear.
+//! A node initially knows only one other node, the seed. Each node sends heartbeats to all nodes that it knows. Every
+//! heartbeat and response lists the nodes that its sender knows, so connections are transitive, as in distributed
+//! Erlang. A peer is up from its first response, and down after it misses three heartbeats in a row. Only responses
+//! count, because an incoming heartbeat does not prove that the peer can receive messages.
 //!
-//! On it stands `roster`: what every node says of itself, shown at all others.
+//! The `roster` module builds on membership to replicate each node's local state to all other nodes.
 
 pub(crate) mod roster;
 
@@ -22,35 +23,35 @@ use crate::net::call::CallError;
 use crate::net::peers::{Message, Peers};
 use crate::node::spawn;
 
-/// Between two heartbeats to the same node.
+/// The interval between heartbeats to the same peer.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(100);
 
-/// How long a node has to answer a heartbeat.
+/// The time that a peer has to respond to a heartbeat.
 pub const HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// A node is down when it has missed this many heartbeats in a row.
+/// A peer is marked as down after it misses this many heartbeats in a row.
 const MAX_MISSED_HEARTBEATS: u32 = 3;
 
-/// A heartbeat, and the answer to one.
+/// A heartbeat or the response to a heartbeat.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Heartbeat {
-    /// All nodes that the sender knows, itself among them.
+    /// All nodes that the sender knows about, including itself.
     pub known: BTreeSet<Arc<str>>,
-    /// Tells one incarnation of the sender from another.
+    /// The sender's incarnation number, which changes when the sender restarts.
     #[serde(rename = "life")]
     pub incarnation: u64,
 }
 
-/// A change in which nodes answer.
+/// A change in a peer's status.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// The node answers: for the first time, again, or in a new incarnation.
+    /// The peer responded for the first time, after being down, or with a new incarnation.
     Up(Arc<str>),
-    /// The node does not answer any more.
+    /// The peer stopped responding, or its previous incarnation ended.
     Down(Arc<str>),
 }
 
-/// One node's view of the cluster; clones are the same.
+/// One node's view of the cluster's membership. Clones share the same view.
 #[derive(Clone, Debug)]
 pub struct Members(Arc<Mutex<View>>);
 
@@ -62,16 +63,17 @@ struct View {
     event_sender: mpsc::UnboundedSender<Event>,
 }
 
-/// What is known of another node.
+/// The failure detector's state for one peer.
 #[derive(Debug, Default)]
 struct PeerStatus {
-    /// The incarnation that answers; `None` while it is down.
+    /// The incarnation that last responded, or `None` while the peer is down.
     live_incarnation: Option<u64>,
     missed_heartbeats: u32,
 }
 
 impl Members {
-    /// The view of a node that was just started, in this incarnation, and knows only `seed`; and what its monitor hears.
+    /// Creates the view of a newly started node that knows only `seed`. Also returns the receiver for membership
+    /// events.
     pub fn new(node_id: Arc<str>, incarnation: u64, seed: Arc<str>) -> (Members, mpsc::UnboundedReceiver<Event>) {
         let (event_sender, events) = mpsc::unbounded_channel();
         let mut view = View { node_id, incarnation, peers: BTreeMap::new(), event_sender };
@@ -79,8 +81,8 @@ impl Members {
         (Members(Arc::new(Mutex::new(view))), events)
     }
 
-    /// Beats to every node that is known, now or later; `send_heartbeat` sends a beat and awaits the answer until
-    /// [`HEARTBEAT_TIMEOUT`].
+    /// Sends heartbeats to every known node, including nodes that are discovered later. `send_heartbeat` must send one
+    /// heartbeat and wait up to [`HEARTBEAT_TIMEOUT`] for the response.
     pub async fn run_heartbeats<F, Fut>(self, send_heartbeat: F)
     where
         F: Fn(Arc<str>, Heartbeat) -> Fut + Clone + 'static,
@@ -111,7 +113,8 @@ impl Members {
         }
     }
 
-    /// The same through links whose requests hold a beat among others.
+    /// Like [`Members::run_heartbeats`], but sends heartbeats over `peers`. `to_request` wraps a heartbeat in a
+    /// request, and `from_response` extracts the heartbeat from a response.
     pub async fn run_heartbeats_over<Q: Message, R: Message>(
         self,
         peers: Peers<Q, R>,
@@ -129,29 +132,29 @@ impl Members {
         self.run_heartbeats(send_heartbeat).await;
     }
 
-    /// Takes note of a beat from `from`, and answers it.
+    /// Learns the nodes listed in a heartbeat from `from`, and returns the response.
     pub fn handle_heartbeat(&self, from: Arc<str>, heartbeat: Heartbeat) -> Heartbeat {
         self.view().add_peers(heartbeat.known.into_iter().chain([from]));
         self.build_heartbeat()
     }
 
-    /// Whether `peer` answered lately.
+    /// Returns `true` if `peer` has responded to a recent heartbeat.
     pub fn is_up(&self, peer: &str) -> bool {
         self.incarnation_of(peer).is_some()
     }
 
-    /// The incarnation of `peer` that answered lately.
+    /// Returns the incarnation of `peer` that last responded, or `None` if the peer is down.
     pub fn incarnation_of(&self, peer: &str) -> Option<u64> {
         self.view().peers.get(peer).and_then(|peer| peer.live_incarnation)
     }
 
-    /// The others that answered lately, in the order of their names.
+    /// Returns the peers that are up, sorted by name.
     pub fn live_peers(&self) -> Vec<Arc<str>> {
         let view = self.view();
         view.peers.iter().filter(|(_, peer)| peer.live_incarnation.is_some()).map(|(name, _)| name.clone()).collect()
     }
 
-    /// All nodes that are known, itself among them.
+    /// Returns all known nodes, including the local node.
     pub fn known_nodes(&self) -> BTreeSet<Arc<str>> {
         let view = self.view();
         view.peers.keys().chain([&view.node_id]).cloned().collect()
@@ -202,7 +205,7 @@ impl View {
             Event::Up(node) => tracing::info!("marks {node} as up"),
             Event::Down(node) => tracing::info!("marks {node} as down"),
         }
-        // A monitor that nobody listens to is no reason to stop beating.
+        // Heartbeats continue even if the event receiver has been dropped.
         let _send_result = self.event_sender.send(event);
     }
 }

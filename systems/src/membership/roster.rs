@@ -1,10 +1,12 @@
-//! A roster: what every node has to say of itself, shown at all others while they see that incarnation of it.
+//! The roster replicates each node's local state to all other nodes.
 //!
-//! A node tells its own part as a whole, with its incarnation and a version, so that a message that is lost, doubled or late does no
-//! harm; it tells it again to whoever comes up. What a node said is shown only while the very incarnation that said it answers: a
-//! monitor that removes the dead. Nothing is relayed and nothing is agreed on, so every node always answers, and all show
-//! the same soon after the network is whole. Source: Erlang's `pg` (OTP 23, process groups without consensus), whose nodes
-//! exchange their own members when they connect, and forget those of a node that is down.
+//! A node announces its entire local state with its incarnation and a version, so lost, duplicated and late messages
+//! are harmless. It announces the state again to each peer that comes up. A peer's state is visible only while the
+//! incarnation that announced it responds to heartbeats, which removes the state of dead nodes.
+//!
+//! There is no relaying and no consensus. Every node is therefore always available, and all nodes converge soon after
+//! the network heals. Source: Erlang's `pg` (OTP 23, process groups without consensus), whose nodes exchange their
+//! local members when they connect and forget the members of a node that is down.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -18,51 +20,51 @@ use crate::net::peers::{Message, Peers};
 use crate::node::watched::{Subscriber, Watched};
 use crate::node::{Node, NodeError, spawn};
 
-/// What can be a node's part: plain data.
+/// Plain data that can serve as a node's local state in a roster.
 pub(crate) trait RosterData: Message + Clone + Default + Sync + std::fmt::Debug {}
 
 impl<T: Message + Clone + Default + Sync + std::fmt::Debug> RosterData for T {}
 
-/// A node's own part, as it tells it.
+/// A versioned snapshot of one node's local state.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Announcement<T> {
-    /// In which incarnation, counted from 1.
+    /// The incarnation of the announcing node, starting at 1.
     #[serde(rename = "life")]
     incarnation: u64,
     version: u64,
     part: T,
 }
 
-/// What nodes say to one another.
+/// A request from one node to another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum RosterRequest<T> {
-    /// Are you there?
+    /// A heartbeat.
     Beat(Heartbeat),
-    /// This is what I have to say of myself.
+    /// Announces the sender's local state.
     Told(Announcement<T>),
-    /// Is there a process of this name at your place?
+    /// Looks up a process by name on the receiving node.
     Call(String),
 }
 
-/// What they answer.
+/// The response to a [`RosterRequest`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum RosterResponse {
     Beat(Heartbeat),
     Noted,
-    /// The process, if it is there.
+    /// The process with the requested name, if it runs on the responding node.
     Called(Option<String>),
 }
 
-/// Whether a node forgets what an earlier incarnation of another said.
+/// Controls whether a node discards the state announced by a peer's earlier incarnations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DeadNodePolicy {
-    /// It shows what the incarnation says that answers now.
+    /// Only the state of the incarnation that currently responds is visible.
     Remove,
-    /// It shows what any incarnation has said.
+    /// The state of every incarnation stays visible.
     Keep,
 }
 
-/// The roster as one node has it; clones are the same.
+/// One node's copy of the roster. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(crate) struct Roster<T> {
     pub(crate) node_id: Arc<str>,
@@ -70,7 +72,7 @@ pub(crate) struct Roster<T> {
     members: Members,
     pub(crate) peers: Peers<RosterRequest<T>, RosterResponse>,
     dead_node_policy: DeadNodePolicy,
-    /// Set whenever what is shown may have changed.
+    /// Notifies subscribers whenever the visible state of the peers may have changed.
     change_signal: Watched<()>,
 }
 
@@ -78,12 +80,12 @@ pub(crate) struct Roster<T> {
 struct State<T> {
     local: Announcement<T>,
     peer_announcements: BTreeMap<Arc<str>, Vec<Announcement<T>>>,
-    /// To whom the own part is being sent.
+    /// The peers to which an announcement is currently being sent.
     announcing_to: BTreeSet<Arc<str>>,
 }
 
 impl<T: RosterData> Roster<T> {
-    /// Begins another incarnation, which is counted durably, and starts to look for the others.
+    /// Persists a new incarnation number and starts discovering peers.
     pub(crate) async fn start(node: &Node, dead_node_policy: DeadNodePolicy) -> Result<Roster<T>, NodeError> {
         let incarnation = node.begin_incarnation("lives").await?;
         let seed = node.all_nodes().swap_remove(0);
@@ -106,12 +108,12 @@ impl<T: RosterData> Roster<T> {
         Ok(roster)
     }
 
-    /// Looks at the own part.
+    /// Calls `read` with the local state and returns its result.
     pub(crate) fn with_local<R>(&self, read: impl FnOnce(&T) -> R) -> R {
         read(&self.state().local.part)
     }
 
-    /// Changes the own part, and has everybody notified; returns what `change` returns.
+    /// Applies `change` to the local state and announces the new state to all live peers. Returns the closure's result.
     pub(crate) fn update_local<R>(&self, change: impl FnOnce(&mut T) -> R) -> R {
         let result = {
             let mut state = self.state();
@@ -124,7 +126,7 @@ impl<T: RosterData> Roster<T> {
         result
     }
 
-    /// What the others say that are to be shown, each with its node.
+    /// Returns the visible state of each peer, paired with the peer's ID.
     pub(crate) fn visible_peer_states(&self) -> Vec<(Arc<str>, T)> {
         let state = self.state();
         let is_visible = |node: &Arc<str>, announcement: &Announcement<T>| {
@@ -142,12 +144,12 @@ impl<T: RosterData> Roster<T> {
             .collect()
     }
 
-    /// Changes whenever what is shown may have changed.
+    /// Returns a subscription that is notified whenever the visible state of the peers may have changed.
     pub(crate) fn subscribe(&self) -> Subscriber<()> {
         self.change_signal.subscribe()
     }
 
-    /// Takes note of a beat, or of what `from` says.
+    /// Handles a heartbeat or an announcement from `from`. A process lookup always returns no process.
     pub(crate) fn handle_request(&self, from: Arc<str>, request: RosterRequest<T>) -> RosterResponse {
         match request {
             RosterRequest::Beat(heartbeat) => RosterResponse::Beat(self.members.handle_heartbeat(from, heartbeat)),
@@ -160,7 +162,7 @@ impl<T: RosterData> Roster<T> {
         }
     }
 
-    /// Whoever comes up is notified.
+    /// Handles membership events, and announces the local state to each peer that comes up.
     async fn handle_membership_events(self, mut events: mpsc::UnboundedReceiver<Event>) {
         while let Some(event) = events.recv().await {
             if let Event::Up(peer) = event {
@@ -170,7 +172,8 @@ impl<T: RosterData> Roster<T> {
         }
     }
 
-    /// Tells `peer` the own part until it has noted the present version, or is down: then its return is an event.
+    /// Sends the local state to `peer` until the peer acknowledges the current version or goes down. When the peer
+    /// comes back, its `Up` event triggers a new announcement.
     async fn announce_to(self, peer: Arc<str>) {
         if !self.state().announcing_to.insert(peer.clone()) {
             return;
@@ -196,11 +199,12 @@ impl<T: RosterData> Roster<T> {
     }
 }
 
-/// How long a node waits before it tells again what was not noted.
+/// The delay before an unacknowledged announcement is sent again.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 impl<T> State<T> {
-    /// A later version of an incarnation takes the place of an earlier one, and a later incarnation that of an earlier one.
+    /// Stores an announcement unless it is outdated. It replaces earlier versions from the same incarnation, and also
+    /// earlier incarnations if the policy removes them.
     fn store_announcement(&mut self, from: Arc<str>, announcement: Announcement<T>, dead_node_policy: DeadNodePolicy) {
         let incarnations = self.peer_announcements.entry(from).or_default();
         let is_up_to_date = |existing: &Announcement<T>| {

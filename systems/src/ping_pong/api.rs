@@ -1,4 +1,4 @@
-//! The HTTP interface: `POST /ping`, `GET /total`, `GET /count/{producer}`, `GET /counts`.
+//! The HTTP API for ping-pong: `POST /ping`, `GET /total`, `GET /count/{producer}` and `GET /counts`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use crate::net::json;
 use crate::node::disk::DiskError;
 use crate::node::spawn;
 
-/// The routes of a node.
+/// Builds a node's HTTP router.
 pub(super) fn router(pinger: Pinger) -> Router {
     Router::new()
         .route("/ping", post(ping))
@@ -28,7 +28,8 @@ pub(super) fn router(pinger: Pinger) -> Router {
         .with_state(pinger)
 }
 
-/// The new count, after this node's own consumer has it; everybody else is notified on the way.
+/// Counts a ping and responds with the new count once the local consumer has recorded it. Peers are notified in the
+/// background.
 async fn ping(State(pinger): State<Pinger>) -> Response {
     let result = record_ping(&pinger).await;
     for peer in pinger.members.live_peers() {
@@ -36,12 +37,12 @@ async fn ping(State(pinger): State<Pinger>) -> Response {
     }
     match result {
         Ok(count) => count.to_string().into_response(),
-        // A disk that failed may have kept the count all the same.
+        // The count may have reached the disk even though the disk reported an error.
         Err(error) => Unavailable::MayTakeEffect(error.to_string()).into_response(),
     }
 }
 
-/// The new count, durable, and noted by this node's own consumer.
+/// Durably increments the producer's count, records it in the local consumer, and returns it.
 async fn record_ping(pinger: &Pinger) -> Result<u64, DiskError> {
     let count = pinger.producer.ping().await?;
     pinger.consumer.record_count(&pinger.node_id, count).await?;
@@ -56,7 +57,7 @@ async fn count(State(pinger): State<Pinger>, Path(producer): Path<String>) -> St
     pinger.consumer.count(&producer).to_string()
 }
 
-/// The total of every consumer, asked for now; `null` for one that does not answer.
+/// Queries every consumer for its current total. The total is `null` for a consumer that does not respond.
 async fn counts(State(pinger): State<Pinger>) -> Response {
     let requests = pinger.members.known_nodes().into_iter().map(|peer| fetch_total(pinger.clone(), peer));
     let totals: BTreeMap<Arc<str>, Option<u64>> = join_all(requests).await.into_iter().collect();

@@ -1,4 +1,4 @@
-//! A consumer: the latest count of every producer that this node has heard of.
+//! The consumer tracks the latest count that this node has received from each producer.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -6,27 +6,27 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
 
-/// Counts by their producers.
+/// Ping counts, keyed by producer.
 type Counts = BTreeMap<Arc<str>, u64>;
 
-/// The consumer; clones are the same.
+/// One node's consumer. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Consumer {
     state: Arc<Mutex<State>>,
-    /// Where the counts are kept, if they are to survive.
+    /// The journal for the counts, or `None` if the counts are not persisted.
     journal: Option<Journal<Counts>>,
 }
 
 #[derive(Debug, Default)]
 struct State {
-    /// What this node has heard; the last of it may not be durable yet.
+    /// The highest counts received, which may not be durable yet.
     received: Counts,
-    /// What it shows.
+    /// The counts that readers see. With a journal, a count becomes visible only after it is synced.
     visible: Counts,
 }
 
 impl Consumer {
-    /// Begins with what the disk kept, if it keeps anything.
+    /// Opens the consumer and recovers any persisted counts. New counts are persisted only if `durable` is set.
     pub(super) fn open(disk: &Disk, durable: bool) -> Result<Consumer, JournalError> {
         let (journal, mut snapshots) = Journal::open(disk, "consumer")?;
         let counts: Counts = snapshots.pop().unwrap_or_default();
@@ -35,7 +35,8 @@ impl Consumer {
         Ok(Consumer { state: Arc::new(Mutex::new(state)), journal: durable.then_some(journal) })
     }
 
-    /// Takes note of a producer's count: durably, before it is shown. Counts only grow, so a lower one is an old one.
+    /// Records a producer's count, syncing it to the journal (if any) before making it visible. Counts only grow, so a
+    /// lower count is stale and is ignored.
     pub(super) async fn record_count(&self, producer: &Arc<str>, count: u64) -> Result<(), DiskError> {
         self.append_count(producer, count)?;
         if let Some(journal) = &self.journal {
@@ -57,12 +58,12 @@ impl Consumer {
         Ok(())
     }
 
-    /// The count of one producer; zero if it was never heard of.
+    /// Returns the count for `producer`, or zero if no count has been received.
     pub(super) fn count(&self, producer: &str) -> u64 {
         self.state().visible.get(producer).copied().unwrap_or_default()
     }
 
-    /// The sum over all producers.
+    /// Returns the sum of the counts of all producers.
     pub(super) fn total(&self) -> u64 {
         self.state().visible.values().sum()
     }
@@ -72,7 +73,8 @@ impl Consumer {
     }
 }
 
-/// Raises the count of `producer`; `false` if it is as high already.
+/// Raises the stored count for `producer` to `count`. Returns `false` if the stored count is already at least that
+/// high.
 fn raise_count(counts: &mut Counts, producer: &Arc<str>, count: u64) -> bool {
     let stored_count = counts.entry(producer.clone()).or_default();
     let is_higher = *stored_count < count;

@@ -1,14 +1,15 @@
-//! `ping-pong`: every node counts its own pings and tells everybody the count; every node knows the latest count of each.
+//! `ping-pong`: each node counts its own pings and broadcasts the count, so every node knows the latest count of every
+//! other node.
 //!
-//! A *producer* sends absolute counts, so that a message that is lost, doubled or late does no harm once a later one has
-//! arrived; a *consumer* keeps the highest count of each producer. Counts are sent again when a node comes up, and a
-//! consumer that starts asks every producer. Nobody relays. Source: the first part of a training course on distributed
-//! Elixir; the counts together are a grow-only counter (Shapiro et al. 2011).
+//! A *producer* sends absolute counts, so a lost, duplicated or late message is harmless once a later message arrives.
+//! A *consumer* keeps the highest count from each producer. Counts are sent again when a node comes up, and a starting
+//! consumer queries every producer. Counts are never relayed. Source: the first part of a training course on
+//! distributed Elixir. Together, the counts form a grow-only counter (Shapiro et al. 2011).
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`api`], [`client`] | the HTTP interface, and the client for it |
-//! | `producer`, `consumer` | the two halves of a node |
+//! | [`api`], [`client`] | The HTTP API and its client |
+//! | `producer`, `consumer` | The two components of a node |
 
 #[doc(hidden)]
 pub mod api;
@@ -35,7 +36,7 @@ use crate::system::{Claim, Level, MINIMUM, Offer, System};
 use consumer::Consumer;
 use producer::Producer;
 
-/// The system: a producer's count is durable, a consumer that crashed asks again.
+/// The correct implementation. Producers persist their counts, and a restarted consumer queries the producers again.
 pub const PING_PONG: System = System {
     name: "ping-pong",
     about: "each node counts its pings and broadcasts the count; consumers add up the counts",
@@ -54,7 +55,7 @@ pub const PING_PONG: System = System {
     start: |node| start(node, Durability { producer: true, consumer: false }),
 };
 
-/// The same with consumers that keep their counts on disk.
+/// A variant in which consumers also persist their counts.
 pub const PING_PONG_DURABLE: System = System {
     name: "ping-pong-durable",
     about: "`ping-pong`, but consumers also store their counts on disk",
@@ -62,7 +63,7 @@ pub const PING_PONG_DURABLE: System = System {
     ..PING_PONG
 };
 
-/// Weakened: a producer that crashes counts from zero, and what it counts then is hidden behind its old count.
+/// A buggy variant in which a restarted producer counts from zero, so its old count masks its new pings.
 pub const PING_PONG_VOLATILE: System = System {
     name: "ping-pong-volatile",
     about: "`ping-pong`, but producers keep their counts only in memory",
@@ -87,27 +88,27 @@ pub const PING_PONG_VOLATILE: System = System {
     ..PING_PONG
 };
 
-/// What survives a crash.
+/// Selects which components persist their counts.
 #[derive(Clone, Copy, Debug)]
 struct Durability {
     producer: bool,
     consumer: bool,
 }
 
-/// What nodes ask one another.
+/// A request from one node to another.
 #[derive(Debug, Serialize, Deserialize)]
 enum Request {
-    /// Are you there?
+    /// A heartbeat.
     Beat(Heartbeat),
-    /// My producer has sent so many pings.
+    /// Announces the number of pings that the sender's producer has sent.
     Count(u64),
-    /// How many pings has your producer sent?
+    /// Queries the ping count of the receiver's producer.
     AskCount,
-    /// What is your consumer's total?
+    /// Queries the total of the receiver's consumer.
     AskTotal,
 }
 
-/// What they answer.
+/// The response to a [`Request`].
 #[derive(Debug, Serialize, Deserialize)]
 enum Reply {
     Beat(Heartbeat),
@@ -116,7 +117,7 @@ enum Reply {
     Number(u64),
 }
 
-/// A node: its two halves and whom it knows.
+/// A ping-pong node: its producer, its consumer and its view of the cluster.
 #[derive(Clone, Debug)]
 struct Pinger {
     node_id: Arc<str>,
@@ -127,7 +128,7 @@ struct Pinger {
     monitor: InvariantMonitor,
 }
 
-/// What others rely on that a node's disk has, as the monitor names it.
+/// The invariant monitor's label for the ping count, which a producer must keep across restarts.
 const PING_COUNT_LABEL: &str = "ping count";
 
 fn start(mut node: Node, durability: Durability) -> NodeFuture {
@@ -143,7 +144,7 @@ fn start(mut node: Node, durability: Durability) -> NodeFuture {
             monitor: node.board.clone(),
         };
         node.board.check_recovered(&node.id, PING_COUNT_LABEL, |_| Some((pinger.producer.count(), 0)));
-        // Its own producer is one of those that a consumer asks when it starts.
+        // A starting consumer needs the count of every producer, including the local producer.
         pinger.consumer.record_count(&pinger.node_id, pinger.producer.count()).await?;
         let extract_heartbeat =
             |reply| if let Reply::Beat(extract_heartbeat) = reply { Some(extract_heartbeat) } else { None };
@@ -154,7 +155,7 @@ fn start(mut node: Node, durability: Durability) -> NodeFuture {
 }
 
 impl Pinger {
-    /// Answers the peers.
+    /// Serves requests from peers.
     async fn serve(self, node: &Node) -> Result<(), NodeError> {
         let handler = move |from: Arc<str>, request: Request| {
             let pinger = self.clone();
@@ -176,7 +177,7 @@ impl Pinger {
         peers::serve(node, handler).await
     }
 
-    /// Whoever comes up is sent this node's count, and asked for its own.
+    /// Exchanges counts with each peer that comes up.
     async fn handle_membership_events(self, mut events: mpsc::UnboundedReceiver<Event>) {
         while let Some(event) = events.recv().await {
             if let Event::Up(peer) = event {
@@ -186,7 +187,8 @@ impl Pinger {
         }
     }
 
-    /// Sends this producer's count to `peer` until it is noted or the node is down; then its return is an event.
+    /// Sends the producer's count to `peer` until the peer acknowledges the current count or goes down. When the peer
+    /// comes back, its `Up` event triggers a new send.
     async fn send_count(self, peer: Arc<str>) {
         if !self.producer.try_begin_send(&peer) {
             return;
@@ -203,7 +205,7 @@ impl Pinger {
         self.producer.end_send(&peer);
     }
 
-    /// Asks the producer of `peer` for its count until it answers or the node is down.
+    /// Queries the producer on `peer` for its count, retrying until the peer responds or goes down.
     async fn fetch_count(self, peer: Arc<str>) {
         while self.members.is_up(&peer) {
             if let Ok(Reply::Number(count)) = self.peers.request(&peer, Request::AskCount, HEARTBEAT_TIMEOUT).await {

@@ -1,4 +1,4 @@
-//! A producer: how many pings this node has sent.
+//! The producer counts the pings that this node has sent.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -6,26 +6,26 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
 
-/// The producer; clones are the same.
+/// One node's producer. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Producer {
     state: Arc<Mutex<State>>,
-    /// Where the count is kept, if it is to survive.
+    /// The journal for the count, or `None` if the count is not persisted.
     journal: Option<Journal<u64>>,
 }
 
 #[derive(Debug, Default)]
 struct State {
-    /// The pings so far; the last of them may not be durable yet.
+    /// The number of pings so far, including pings that are not durable yet.
     appended_count: u64,
-    /// Those that others may hear of.
+    /// The count that may be sent to other nodes.
     published_count: u64,
-    /// To whom the count is being sent.
+    /// The peers to which the count is currently being sent.
     sending_to: BTreeSet<Arc<str>>,
 }
 
 impl Producer {
-    /// Counts on from what the disk kept, if it keeps anything.
+    /// Opens the producer and resumes from any persisted count. New counts are persisted only if `durable` is set.
     pub(super) fn open(disk: &Disk, durable: bool) -> Result<Producer, JournalError> {
         let (journal, counts) = Journal::open(disk, "producer")?;
         let count = counts.last().copied().unwrap_or_default();
@@ -39,7 +39,8 @@ impl Producer {
         self.state().published_count
     }
 
-    /// Counts a ping, durably before anybody can hear of it: a count that was sent must never be sent for another ping.
+    /// Counts a ping and returns the new count. The count is synced before it is published, so a published count is
+    /// never reused for another ping.
     pub(super) async fn ping(&self) -> Result<u64, DiskError> {
         let new_count = self.append_ping()?;
         if let Some(journal) = &self.journal {
@@ -50,7 +51,7 @@ impl Producer {
         Ok(new_count)
     }
 
-    /// The number of the next ping, appended to the journal.
+    /// Increments the count and appends it to the journal without syncing.
     fn append_ping(&self) -> Result<u64, DiskError> {
         let mut state = self.state();
         let new_count = state.appended_count + 1;
@@ -61,7 +62,8 @@ impl Producer {
         Ok(new_count)
     }
 
-    /// Whether it is to be sent to `peer` now; whoever is already doing so sees a new count by itself.
+    /// Marks a send to `peer` as in progress. Returns `false` if a send is already in progress, in which case that task
+    /// picks up the new count.
     pub(super) fn try_begin_send(&self, peer: &Arc<str>) -> bool {
         self.state().sending_to.insert(peer.clone())
     }

@@ -1,4 +1,4 @@
-//! Raft nodes in a simulated network, asked over HTTP.
+//! Tests a Raft cluster on the simulated network through its HTTP API.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +24,7 @@ fn start_cluster(size: usize, rules: Rules) -> Cluster {
     Cluster::start(size, move |node| node::start(node, rules))
 }
 
-/// A client, once there has been time for an election.
+/// Waits long enough for an election, and then creates a client.
 async fn client_after_election(net: Net) -> Client {
     tokio::time::sleep(Duration::from_secs(1)).await;
     Client::new(net, Duration::from_secs(1))
@@ -115,7 +115,7 @@ fn minority_rejects_writes_as_having_no_effect() {
     assert!(reason.starts_with("refused: 503") && reason.contains("no effect"), "{reason}");
 }
 
-/// What `n1` shows of a link that was acknowledged 300 ms before all nodes lost power.
+/// Returns the URL that `n1` reads for a link that was acknowledged 300 ms before all nodes lost power.
 fn read_after_power_loss(rules: Rules) -> Option<String> {
     let mut cluster = start_cluster(3, rules);
     let client_task = |net: Net| async move {

@@ -1,10 +1,11 @@
-//! Raft as a state machine without input or output: time and messages go in, messages and records come out.
+//! Raft as a state machine without I/O. Its inputs are time and messages, and its outputs are messages and journal
+//! records.
 //!
-//! Source: Diego Ongaro and John Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX ATC 2014; and
-//! Ongaro's dissertation, "Consensus: Bridging Theory and Practice", 2014, for leaders that step down when they are cut off
-//! (section 6.2), reads without an entry (6.4) and trial votes (9.6).
+//! Sources: Diego Ongaro and John Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX ATC 2014;
+//! and Ongaro's dissertation, "Consensus: Bridging Theory and Practice", 2014, for stepping down when partitioned
+//! (section 6.2), reads that bypass the log (6.4) and pre-vote (9.6).
 //!
-//! **Invariant:** no message may leave before the records that came out with it are durable.
+//! **Invariant:** a message must not be sent until the records that were produced with it are durable.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,33 +21,33 @@ use super::log::{Entry, Log, Position};
 use super::replication::Leadership;
 use crate::node::majority;
 
-/// A leader that has nothing to say says so this often.
+/// The interval at which an idle leader sends heartbeats.
 pub(super) const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(100);
 
-/// How long a node waits for its leader at least, and less than twice as long.
+/// The minimum election timeout. The actual timeout is random and less than twice this value.
 pub(super) const MIN_ELECTION_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// What a node asks of another.
+/// A Raft request from one node to another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Request<C> {
-    /// A candidate asks for a vote in `term`; on trial, whether it would get one.
+    /// A candidate requests a vote in `term`. If `trial` is set, the request is only a pre-vote.
     Vote { term: u64, last: Position, trial: bool },
-    /// The leader of `term` says what follows the entry at `previous`, and how far the log is committed.
+    /// The leader of `term` sends the entries that follow `previous`, and its commit index.
     Append { term: u64, round: u64, previous: Position, entries: Vec<Arc<Entry<C>>>, commit: u64 },
 }
 
-/// What the other replies; `term` is its own.
+/// The response to a [`Request`]. `term` is the responder's current term.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Reply {
-    /// The answer to a candidate for the term `asked`.
+    /// The response to a vote request for the term `asked`.
     Vote { term: u64, asked: u64, trial: bool, granted: bool },
-    /// The log agrees with the leader's up to `matched`.
+    /// The follower's log matches the leader's log up to index `matched`.
     Appended { term: u64, round: u64, matched: u64 },
-    /// The entry before the sent ones is missing; the logs may agree up to `hint`.
+    /// The follower lacks the entry that precedes the sent entries. The logs may match up to index `hint`.
     Missing { term: u64, round: u64, hint: u64 },
 }
 
-/// What a node plays.
+/// A node's current role in Raft.
 #[derive(Debug)]
 pub(super) enum Role {
     Follower,
@@ -54,12 +55,12 @@ pub(super) enum Role {
     Leader(Leadership),
 }
 
-/// What must be done outside, in this order.
+/// The I/O that the caller must perform, in field order.
 #[derive(Debug)]
 pub(super) struct Effects<C> {
-    /// To be made durable.
+    /// The records to make durable.
     pub(super) records: Vec<Record<C>>,
-    /// To be sent, once the records are durable.
+    /// The requests to send once the records are durable.
     pub(super) requests: Vec<(Arc<str>, Request<C>)>,
 }
 
@@ -69,34 +70,34 @@ impl<C> Default for Effects<C> {
     }
 }
 
-/// One node's part.
+/// The Raft state of one node.
 #[derive(Debug)]
 pub(super) struct Raft<C> {
     pub(super) node_id: Arc<str>,
     pub(super) peers: Vec<Arc<str>>,
     pub(super) ballot: Ballot,
     pub(super) log: Log<C>,
-    /// Up to which index the log will never change.
+    /// The highest log index that is known to be committed.
     pub(super) commit_index: u64,
-    /// Up to which index the log is on this node's disk.
+    /// The highest log index that is durable on this node.
     pub(super) durable_index: u64,
     pub(super) role: Role,
-    /// Who leads, as far as this node knows.
+    /// The current leader, if known.
     pub(super) leader: Option<Arc<str>>,
-    /// The present time, since this incarnation of the node began.
+    /// The current time, measured from the start of this incarnation.
     pub(super) now: Duration,
-    /// When the node stands for election unless it hears of a leader.
+    /// The time at which the node starts an election unless it hears from a leader.
     pub(super) election_deadline: Duration,
-    /// When it last heard from a leader.
+    /// The time of the last message from a leader.
     pub(super) last_leader_contact: Option<Duration>,
     pub(super) rng: ChaCha8Rng,
     pub(super) effects: Effects<C>,
-    /// The rules that it keeps to.
+    /// The safety rules that the node follows. Buggy variants disable a rule.
     pub(super) rules: Rules,
 }
 
 impl<C> Raft<C> {
-    /// A node that remembers this of its earlier incarnations.
+    /// Creates a follower from the state that was recovered from disk.
     pub(super) fn start(
         node_id: Arc<str>,
         peers: Vec<Arc<str>>,
@@ -123,22 +124,23 @@ impl<C> Raft<C> {
         raft
     }
 
-    /// The present term.
+    /// Returns the current term.
     pub(super) fn term(&self) -> u64 {
         self.ballot.term
     }
 
-    /// Whether this node leads.
+    /// Returns `true` if this node is the leader.
     pub(super) fn is_leader(&self) -> bool {
         matches!(self.role, Role::Leader(_))
     }
 
-    /// When time must pass next, at the latest.
+    /// Returns the latest time by which [`Raft::tick`] must be called again.
     pub(super) fn next_deadline(&self) -> Duration {
         if let Role::Leader(leadership) = &self.role { leadership.next_heartbeat_at() } else { self.election_deadline }
     }
 
-    /// Time passes.
+    /// Advances the clock to `now`. A partitioned leader steps down, and any other node starts a pre-vote if its
+    /// election timeout has expired.
     pub(super) fn tick(&mut self, now: Duration) {
         self.now = now;
         match &self.role {
@@ -148,7 +150,7 @@ impl<C> Raft<C> {
         }
     }
 
-    /// Another node asks.
+    /// Handles a request from another node and returns the reply.
     pub(super) fn handle_request(&mut self, from: &Arc<str>, request: Request<C>) -> Reply
     where
         C: PartialEq,
@@ -161,7 +163,7 @@ impl<C> Raft<C> {
         }
     }
 
-    /// Another node replies to what it was asked.
+    /// Handles another node's reply to an earlier request.
     pub(super) fn handle_reply(&mut self, from: &Arc<str>, reply: &Reply) {
         let (Reply::Vote { term, .. } | Reply::Appended { term, .. } | Reply::Missing { term, .. }) = *reply;
         self.observe_term(term);
@@ -175,23 +177,24 @@ impl<C> Raft<C> {
         }
     }
 
-    /// What is to be done since this was last asked; [`Raft::mark_persisted`] says that it was.
+    /// Returns the effects produced since the last call. The caller must call [`Raft::mark_persisted`] once the records
+    /// are durable.
     pub(super) fn take_effects(&mut self) -> Effects<C> {
         std::mem::take(&mut self.effects)
     }
 
-    /// All records that came out so far are durable.
+    /// Notifies the state machine that all records produced so far are durable.
     pub(super) fn mark_persisted(&mut self) {
         self.durable_index = self.log.last_position().index;
         self.advance_commit_index();
     }
 
-    /// The least number of nodes that is more than half of all.
+    /// Returns the size of the smallest majority of the cluster.
     pub(super) fn majority(&self) -> usize {
         majority(self.peers.len() + 1)
     }
 
-    /// Whoever hears of a later term is a follower in it (section 5.1).
+    /// Becomes a follower in `term` if that term is later than the current term (section 5.1).
     pub(super) fn observe_term(&mut self, term: u64) {
         if term > self.ballot.term {
             self.record_ballot(Ballot { term, vote: None });
@@ -199,7 +202,7 @@ impl<C> Raft<C> {
         }
     }
 
-    /// Becomes a follower that knows no leader.
+    /// Becomes a follower with no known leader.
     pub(super) fn step_down(&mut self) {
         if !matches!(self.role, Role::Follower) {
             self.role = Role::Follower;
@@ -208,7 +211,7 @@ impl<C> Raft<C> {
         self.leader = None;
     }
 
-    /// Waits for a leader, for a time that the dice say, so that rarely two nodes stand at once (section 5.2).
+    /// Restarts the election timer with a random timeout, which makes simultaneous candidates rare (section 5.2).
     pub(super) fn reset_election_timer(&mut self) {
         let jitter_ms = self.rng.random_range(
             0..u64::try_from(MIN_ELECTION_TIMEOUT.as_millis()).expect("the election timeout fits in the integer type"),
@@ -221,9 +224,10 @@ impl<C> Raft<C> {
         self.ballot = ballot;
     }
 
-    /// Puts an entry into the log, and on the disk.
+    /// Writes an entry to the log at `index`, and queues a record to persist it.
     pub(super) fn record_entry(&mut self, index: u64, entry: Arc<Entry<C>>) {
         self.effects.records.push(Record::Entry(index, entry.clone()));
+        // The new entry replaces everything from `index` onward, so those positions are no longer durable.
         self.durable_index = self.durable_index.min(index - 1);
         self.log.truncate_and_append(index, entry);
     }

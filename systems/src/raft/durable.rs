@@ -1,5 +1,5 @@
-//! What a node must not forget in a crash: its term, its vote and its log (figure 2, "persistent state"); and how often it
-//! was started, so that its commands of one incarnation are never taken for those of another.
+//! The Raft state that must survive a crash: the term, the vote and the log (figure 2, "persistent state"). The
+//! incarnation number is also persisted, so that commands from different incarnations are never confused.
 
 use std::sync::Arc;
 
@@ -7,26 +7,26 @@ use serde::{Deserialize, Serialize};
 
 use super::log::{Entry, Log};
 
-/// A node's term, and whom it votes for in it.
+/// A node's current term and its vote in that term.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Ballot {
     pub(super) term: u64,
     pub(super) vote: Option<Arc<str>>,
 }
 
-/// A record of the journal.
+/// A record in the Raft journal.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Record<C> {
-    /// The node is started for the so many-th time.
+    /// The node started the incarnation with this number.
     #[serde(rename = "Life")]
     Incarnation(u64),
-    /// Its ballot from now on.
+    /// The node's new term and vote.
     Ballot(Ballot),
-    /// The entry at this index from now on: whatever was there and behind it is no part of the log any more.
+    /// The entry at this index. It replaces any existing entry at the index and removes all later entries.
     Entry(u64, Arc<Entry<C>>),
 }
 
-/// What all records together say.
+/// The state that results from replaying all journal records.
 #[derive(Debug)]
 pub(super) struct PersistentState<C> {
     pub(super) incarnations: u64,

@@ -1,7 +1,8 @@
-//! Elections (sections 5.2 and 5.4.1): at most one leader in a term, and only one that has every committed entry.
+//! Leader election (sections 5.2 and 5.4.1). Each term has at most one leader, and that leader has every committed
+//! entry.
 //!
-//! Before a node stands it asks on trial whether it would win (dissertation, section 9.6): one that was cut off alone
-//! does not come back with a high term that deposes a leader who serves everybody else.
+//! A node holds a pre-vote before it starts an election (dissertation, section 9.6). This keeps an isolated node from
+//! returning with a high term and deposing a healthy leader.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,7 +13,7 @@ use super::durable::Ballot;
 use super::log::Position;
 
 impl<C> Raft<C> {
-    /// Asks everybody for a vote in the next term; on trial the term does not begin yet.
+    /// Requests votes from all peers for the next term. A pre-vote does not increment the node's term.
     pub(super) fn start_election(&mut self, is_pre_vote: bool) {
         self.leader = None;
         self.reset_election_timer();
@@ -28,7 +29,8 @@ impl<C> Raft<C> {
         self.tally_votes();
     }
 
-    /// A majority of the votes makes a leader; of trial votes, a candidate.
+    /// Checks for a majority. Winning a pre-vote starts the real election, and winning the election makes this node the
+    /// leader.
     fn tally_votes(&mut self) {
         let Role::Candidate { is_pre_vote, votes } = &self.role else { return };
         if votes.len() >= self.majority() {
@@ -36,7 +38,8 @@ impl<C> Raft<C> {
         }
     }
 
-    /// Whether `from` gets this node's vote: one vote a term, and only for a log that is at least as up to date.
+    /// Handles a vote request. A node grants one vote per term, and only to a candidate whose log is at least as up to
+    /// date as its own.
     pub(super) fn handle_vote_request(
         &mut self,
         from: &Arc<str>,
@@ -59,13 +62,14 @@ impl<C> Raft<C> {
         Reply::Vote { term: self.ballot.term, asked: term, trial: is_pre_vote, granted }
     }
 
-    /// Whether a leader was heard of so recently that nobody needs another.
+    /// Returns `true` if this node is the leader or has heard from a leader within the minimum election timeout.
     fn has_active_leader(&self) -> bool {
         self.is_leader()
             || self.last_leader_contact.is_some_and(|last_contact| self.now < last_contact + MIN_ELECTION_TIMEOUT)
     }
 
     pub(super) fn handle_vote_granted(&mut self, from: &Arc<str>, requested_term: u64, is_pre_vote_reply: bool) {
+        // A pre-vote is for the next term, which this node has not entered yet.
         let expected_term = self.ballot.term + u64::from(is_pre_vote_reply);
         if let Role::Candidate { is_pre_vote, votes } = &mut self.role
             && *is_pre_vote == is_pre_vote_reply

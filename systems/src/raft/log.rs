@@ -1,24 +1,26 @@
-//! The log: entries in order, each with the term of the leader that took it in (section 5.3 of the paper).
+//! The Raft log: a sequence of entries, each tagged with the term of the leader that created it (section 5.3 of the
+//! paper).
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-/// Where an entry is. Of two ends of logs the greater is the more up to date (section 5.4.1): the term counts first.
+/// The term and index of a log entry. Positions compare by term first, so the log with the greater last position is
+/// more up to date (section 5.4.1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Position {
     pub(super) term: u64,
     pub(super) index: u64,
 }
 
-/// An entry: a command, or nothing, with which a leader begins its term.
+/// A log entry. Its command is `None` for the no-op entry with which a leader starts its term.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Entry<C> {
     pub(super) term: u64,
     pub(super) command: Option<C>,
 }
 
-/// The entries from index 1 on.
+/// The log entries. Indexes start at 1.
 #[derive(Debug)]
 pub(super) struct Log<C>(Vec<Arc<Entry<C>>>);
 
@@ -29,35 +31,36 @@ impl<C> Default for Log<C> {
 }
 
 impl<C> Log<C> {
-    /// The position of the last entry; zeros if there is none.
+    /// Returns the position of the last entry, or term 0 and index 0 if the log is empty.
     pub(super) fn last_position(&self) -> Position {
         Position { term: self.0.last().map_or(0, |entry| entry.term), index: self.0.len() as u64 }
     }
 
-    /// The term of the entry at `index`; that before the first is 0.
+    /// Returns the term of the entry at `index`, or `None` if there is no such entry. Index 0 has term 0.
     pub(super) fn term_at(&self, index: u64) -> Option<u64> {
         if index == 0 { Some(0) } else { self.get(index).map(|entry| entry.term) }
     }
 
-    /// The entry at `index`.
+    /// Returns the entry at `index`, if any.
     pub(super) fn get(&self, index: u64) -> Option<&Arc<Entry<C>>> {
         self.0.get(index_to_offset(index)?)
     }
 
-    /// At most `limit` entries from `index` on.
+    /// Returns up to `limit` entries, starting at `index`.
     pub(super) fn entries_from(&self, index: u64, limit: usize) -> Vec<Arc<Entry<C>>> {
         let start_offset = index_to_offset(index).unwrap_or(0);
         self.0.iter().skip(start_offset).take(limit).cloned().collect()
     }
 
-    /// Puts an entry at `index`, which is at most one past the end; what was there and behind it is gone.
+    /// Writes an entry at `index`, removing any entries at or after that index. `index` must be at most one past the
+    /// end.
     pub(super) fn truncate_and_append(&mut self, index: u64, entry: Arc<Entry<C>>) {
         self.0.truncate(index_to_offset(index).expect("entries begin at 1"));
         self.0.push(entry);
     }
 
-    /// Where a leader may try next when this log does not have the entry at `mismatch_index`: before the whole term
-    /// that is in conflict there, not just one entry earlier.
+    /// Returns the index from which the leader should retry when this log does not match at `mismatch_index`. The hint
+    /// skips the entire conflicting term rather than a single entry.
     pub(super) fn conflict_hint(&self, mismatch_index: u64) -> u64 {
         let Some(term) = self.term_at(mismatch_index) else { return self.last_position().index };
         let mut index = mismatch_index;

@@ -1,19 +1,19 @@
-//! `raft`: every node replicates one log of commands, and a majority of the nodes decides what is in it.
+//! `raft`: every node replicates the same log of commands, and a majority decides which entries are committed.
 //!
-//! | file | what it is | where it is described |
+//! | Module | Purpose | Source |
 //! |---|---|---|
-//! | `log` | the log | section 5.3 of the paper |
-//! | `election` | who leads | sections 5.2, 5.4.1 |
-//! | `replication` | how the leader's log becomes everybody's; reads | sections 5.3, 5.4.2, 8 |
-//! | `consensus` | one node's part as a whole, without input or output | figure 2 |
-//! | `durable` | what survives a crash | figure 2 |
-//! | `super::machine` | what the log's commands do | section 2; dissertation, section 6.3 |
-//! | `node` | a node: peers, journal, timers around all that | |
-//! | `service` | takes a client's request to the leader, from any node | section 8 |
-//! | [`weakened`] | variants that leave a rule out | |
+//! | `log` | The log | Section 5.3 of the paper |
+//! | `election` | Leader election | Sections 5.2, 5.4.1 |
+//! | `replication` | Log replication and reads | Sections 5.3, 5.4.2, 8 |
+//! | `consensus` | One node's state machine, without I/O | Figure 2 |
+//! | `durable` | The state that survives a crash | Figure 2 |
+//! | `super::machine` | Applies the commands in the log | Section 2; dissertation, section 6.3 |
+//! | `node` | The event loop, with networking, journal and timers | |
+//! | `service` | Forwards client requests from any node to the leader | Section 8 |
+//! | [`weakened`] | Buggy variants | |
 //!
 //! Source: Diego Ongaro and John Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX ATC 2014.
-//! There are no snapshots and no changes of membership.
+//! Snapshots and membership changes are not implemented.
 
 #[cfg(test)]
 mod cluster_tests;
@@ -36,24 +36,24 @@ use crate::node::{Node, NodeFuture};
 use crate::system::description::SystemDescription;
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 
-/// The rules of Raft that a variant can leave out.
+/// A Raft safety rule that a buggy variant can disable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Rule {
-    /// Records are durable before a message that follows from them leaves.
+    /// Records are synced to disk before any message that depends on them is sent.
     SyncBeforeSend,
-    /// A client is answered when its command is committed.
+    /// A client gets a response only after its command is committed.
     CommitBeforeReply,
-    /// A read is answered by a leader that has just shown that it leads.
+    /// A read is served by a leader that has just confirmed its leadership.
     ReadFromLeader,
-    /// An entry is committed when a majority has it, not one fewer.
+    /// An entry is committed only when a full majority has it.
     MajorityCommits,
-    /// A vote is for a log that is at least as up to date as the voter's.
+    /// A node votes only for a candidate whose log is at least as up to date as its own.
     CompareLogs,
-    /// A command that is in the log twice takes effect once.
+    /// A command that appears twice in the log takes effect only once.
     DeduplicateCommands,
 }
 
-/// The rules that a node keeps to: all but at most one.
+/// The safety rules that a node follows. At most one rule is disabled.
 #[derive(Clone, Copy, Debug)]
 struct Rules {
     disabled: Option<Rule>,
@@ -73,12 +73,13 @@ impl Rules {
 
 pub(crate) use service::RaftLinks;
 
-/// Starts a node of another system that keeps its state in replicated links: `routes` serves its clients.
+/// Starts a Raft node for another system that stores its state as replicated links. `routes` builds the HTTP router for
+/// that system's clients.
 pub(crate) fn start(node: Node, routes: fn(RaftLinks) -> Router) -> NodeFuture {
     node::start_serving(node, Rules::ALL, routes)
 }
 
-/// The system: linearizable, available where a majority is.
+/// The correct implementation. It is linearizable, and available on any side of a partition that has a majority.
 pub const RAFT: System = System {
     name: "raft",
     about: "link shortener on a Raft replicated log",

@@ -1,5 +1,7 @@
-//! A Raft node: one loop around the consensus that takes what has come in, makes durable what must be, and only then sends.
-//! All that came in meanwhile shares one sync and one message to each peer.
+//! The event loop of a Raft node. Each iteration handles the pending events, persists the resulting records, and only
+//! then sends messages.
+//!
+//! Events in the same batch share one sync and one message to each peer.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -26,60 +28,60 @@ use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::api;
 use crate::shortener::machine::{Outcome, Proposal, StateMachine};
 
-/// How long a peer has to reply.
+/// The timeout for a request to a peer.
 const PEER_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// How many events are taken at once at most.
+/// The maximum number of events that are handled in one batch.
 const MAX_EVENTS_PER_BATCH: usize = 256;
 
-/// What nodes ask one another.
+/// A request from one node to another.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Request {
     Consensus(consensus::Request<Proposal>),
     Client(ClientRequest),
-    /// In which incarnation is the node?
+    /// Queries the receiver's incarnation number.
     #[serde(rename = "Life")]
     Incarnation,
 }
 
-/// What a client wants of the leader.
+/// A client request that the leader must handle.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum ClientRequest {
-    /// A command.
+    /// Executes a command.
     Done(Proposal),
-    /// How often a link was followed.
+    /// Reads the redirect count of the link with this code.
     Redirects(String),
 }
 
-/// What nodes reply to one another.
+/// The response to a [`Request`].
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Reply {
     Consensus(consensus::Reply),
     Outcome(Outcome),
-    /// Not, or no longer, the leader: what was wanted may be in some log.
+    /// The node is not the leader, or has lost its leadership. The command may still be in a log and commit later.
     NotLeader,
-    /// The incarnations of a node are counted from 1.
+    /// The node's incarnation number, starting at 1.
     #[serde(rename = "Life")]
     Incarnation(u64),
 }
 
-/// What comes in.
+/// An input to the event loop.
 pub(super) enum Event {
-    /// A peer, or this node itself for a client, asks.
+    /// A request from a peer, or from this node on behalf of a client.
     RequestReceived(Arc<str>, Request, oneshot::Sender<Reply>),
-    /// A peer replied to what the consensus asked, or did not.
+    /// A peer's reply to a consensus request, or `None` if the peer did not reply.
     PeerReplied(Arc<str>, Option<consensus::Reply>),
 }
 
-/// Where events go.
+/// The sending half of the event loop's queue.
 pub(super) type EventSender = mpsc::UnboundedSender<Event>;
 
-/// Starts a link shortener that keeps to these rules.
+/// Starts a link shortener node that follows `rules`.
 pub(super) fn start(node: Node, rules: Rules) -> NodeFuture {
     start_serving(node, rules, api::router)
 }
 
-/// Starts a node that serves clients what it replicates; one whose journal is damaged does not start.
+/// Starts a Raft node that serves clients with the router built by `routes`. Startup fails if the journal is corrupted.
 pub(super) fn start_serving(node: Node, rules: Rules, routes: fn(RaftLinks) -> Router) -> NodeFuture {
     Box::pin(async move {
         let (journal, records) = Journal::<Record<Proposal>>::open(&node.disk, "raft")?;
@@ -133,10 +135,11 @@ pub(super) fn start_serving(node: Node, rules: Rules, routes: fn(RaftLinks) -> R
     })
 }
 
-/// Has the node's loop answer a request.
+/// Submits a request to the event loop and waits for the reply. Returns `Reply::NotLeader` if the loop drops the
+/// request.
 pub(super) async fn submit_request(events: EventSender, from: Arc<str>, request: Request) -> Reply {
     let (sender, reply) = oneshot::channel();
-    // A loop that has ended answers nobody.
+    // If the loop has stopped, the reply sender is dropped, which is handled below.
     let _send_result = events.send(Event::RequestReceived(from, request, sender));
     reply.await.unwrap_or(Reply::NotLeader)
 }
@@ -150,19 +153,20 @@ async fn sync_periodically(journal: Journal<Record<Proposal>>) {
     }
 }
 
-/// Who waits for what.
+/// The requests whose replies have not been sent yet.
 #[derive(Default)]
 struct PendingRequests {
-    /// For the entry at this index to be committed.
+    /// The commands that are waiting to be committed, keyed by log index.
     commands: BTreeMap<u64, oneshot::Sender<Reply>>,
-    /// For a read of this number to be ready: which link's redirects are read.
+    /// The reads that are waiting to be confirmed, keyed by read ID. Each read has the code of the link whose redirect
+    /// count is requested.
     reads: BTreeMap<u64, (String, oneshot::Sender<Reply>)>,
     last_read_id: u64,
-    /// For the records to be durable.
+    /// The replies that are held until the current records are durable.
     replies: Vec<(oneshot::Sender<Reply>, Reply)>,
 }
 
-/// The loop's state.
+/// The state of the event loop.
 struct Replica {
     raft: Raft<Proposal>,
     journal: Journal<Record<Proposal>>,
@@ -171,14 +175,15 @@ struct Replica {
     leader: Watched<Option<Arc<str>>>,
     monitor: InvariantMonitor,
     state_log: StateLog,
-    /// The role that it last said it has.
+    /// The most recently reported role: whether the node is the leader, and its term.
     reported_role: Option<(bool, u64)>,
     incarnation: u64,
-    /// Up to which index the machine has the log's commands.
+    /// The highest log index that has been applied to the state machine.
     applied_index: u64,
     machine: Arc<Mutex<StateMachine>>,
     pending: PendingRequests,
-    /// Only without the rule that a commit comes first: the state with all commands of a leader's log.
+    /// The state with all commands in the leader's log applied, including uncommitted commands. Only
+    /// `raft-reply-before-commit` uses it.
     speculative_state: Option<StateMachine>,
 }
 
@@ -194,7 +199,8 @@ impl Replica {
                 () = tokio::time::sleep(idle_timeout) => {}
             }
             let previous_leader_term = self.raft.is_leader().then(|| self.raft.term());
-            // What waited in the sockets while the process stood still is heard before anybody is missed.
+            // Handle events before checking timeouts, so that messages that queued up during a pause still count as
+            // contact with peers.
             for event in batch.drain(..) {
                 self.raft.now = start_time.elapsed();
                 self.handle_event(event);
@@ -235,7 +241,8 @@ impl Replica {
         }
     }
 
-    /// Whoever does not lead drops the request, and that is a reply.
+    /// Appends a client's command to the log. A non-leader drops the reply sender, which the requester sees as
+    /// `Reply::NotLeader`.
     fn propose(&mut self, proposal: Proposal, reply_sender: oneshot::Sender<Reply>) {
         if self.raft.rules.is_enabled(Rule::CommitBeforeReply) {
             if let Some(index) = self.raft.propose(proposal) {
@@ -248,7 +255,7 @@ impl Replica {
         }
     }
 
-    /// The state with all commands before `index`, committed or not.
+    /// Returns the speculative state, which includes all commands before `index`, committed or not.
     fn speculative_state_before(&mut self, index: u64) -> &mut StateMachine {
         let (raft, applied_index, machine) = (&self.raft, self.applied_index, &self.machine);
         self.speculative_state.get_or_insert_with(|| {
@@ -262,7 +269,7 @@ impl Replica {
         })
     }
 
-    /// Sends what follows from records only when they are durable.
+    /// Persists the pending records, and then sends the replies and requests that depend on them.
     async fn persist_then_send(&mut self) -> Result<(), DiskError> {
         let effects = self.raft.take_effects();
         for record in &effects.records {
@@ -279,7 +286,7 @@ impl Replica {
                 .check_log(&self.raft.node_id, self.raft.term(), log.last_position().index, |index| log.term_at(index));
         }
         for (reply_sender, response) in self.pending.replies.drain(..) {
-            // Whoever asked may have given up.
+            // The requester may have timed out, so a send error is ignored.
             let _send_result = reply_sender.send(response);
         }
         for (peer, request) in effects.requests {
@@ -295,12 +302,12 @@ impl Replica {
                 Ok(Reply::Consensus(reply)) => Some(reply),
                 Ok(Reply::Outcome(_) | Reply::NotLeader | Reply::Incarnation(_)) | Err(_) => None,
             };
-            // The loop may have ended.
+            // The event loop may have stopped, so a send error is ignored.
             let _send_result = events.send(Event::PeerReplied(peer, reply));
         });
     }
 
-    /// Applies what is committed, and answers who waited for it.
+    /// Applies newly committed entries, and replies to the commands and reads that were waiting for them.
     fn apply_committed(&mut self) {
         let mut machine = self.machine.lock().expect("the mutex is not poisoned");
         while self.applied_index < self.raft.commit_index
@@ -313,7 +320,7 @@ impl Replica {
                 machine.publish(proposal.command.codes(), &self.state_log);
             }
             if let (Some(outcome), Some(reply_sender)) = (outcome, self.pending.commands.remove(&self.applied_index)) {
-                // Whoever asked may have given up.
+                // The requester may have timed out, so a send error is ignored.
                 let _send_result = reply_sender.send(Reply::Outcome(outcome));
             }
         }
@@ -324,8 +331,8 @@ impl Replica {
         }
     }
 
-    /// Says who leads. Who waited for the leader that this node was in `term` waits in vain: at the index there may be
-    /// another's command by now.
+    /// Reports changes in leadership. `term` is the term in which this node was the leader before the current batch, if
+    /// any. A change drops all pending commands and reads, because their log indexes may now hold other commands.
     fn publish_leadership(&mut self, term: Option<u64>) {
         let leader_term = self.raft.is_leader().then(|| self.raft.term());
         if leader_term != term {

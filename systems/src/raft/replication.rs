@@ -1,7 +1,9 @@
-//! Replication (sections 5.3, 5.4.2 and 8): the leader's log becomes everybody's, and what a majority has is committed.
+//! Log replication (sections 5.3, 5.4.2 and 8). The leader copies its log to the followers and commits the entries that
+//! a majority has.
 //!
-//! A follower is sent every entry once, at once, without waiting for its reply to the one before. If one is lost, the next
-//! does not fit and the follower says so. One that does not reply is sent only heartbeats until it does.
+//! Replication is pipelined: the leader sends each entry immediately, without waiting for the previous reply. If a
+//! message is lost, the follower rejects the next message because of the gap. An unresponsive follower receives only
+//! heartbeats until it replies.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -11,40 +13,40 @@ use super::Rule;
 use super::consensus::{HEARTBEAT_INTERVAL, MIN_ELECTION_TIMEOUT, Raft, Reply, Request, Role};
 use super::log::{Entry, Position};
 
-/// The most entries in one message.
+/// The maximum number of entries in one message.
 const MAX_ENTRIES_PER_MESSAGE: usize = 256;
 
-/// What a leader knows.
+/// The state that only a leader keeps.
 #[derive(Debug)]
 pub(super) struct Leadership {
     followers: BTreeMap<Arc<str>, Progress>,
-    /// The entry that its term begins with.
+    /// The index of the first entry in the leader's term.
     term_start_index: u64,
-    /// How often it was asked to show that it still leads.
+    /// The current round of leadership confirmation. Each read starts a new round.
     round: u64,
-    /// The reads that wait for that, in order.
+    /// The reads that are waiting for confirmation, in arrival order.
     pending_reads: VecDeque<PendingRead>,
-    /// The reads that may be answered from what is committed.
+    /// The IDs of the reads that can now be served from committed state.
     ready_read_ids: Vec<u64>,
 }
 
-/// What a leader knows of a follower.
+/// The leader's view of one follower's replication progress.
 #[derive(Debug)]
 struct Progress {
-    /// The index of the next entry to be sent.
+    /// The index of the next entry to send.
     next_index: u64,
-    /// Up to where its log is known to agree with the leader's.
+    /// The highest index at which the follower's log is known to match the leader's log.
     match_index: u64,
-    /// The round of the last message, and of the last reply.
+    /// The round of the last message sent, and the highest round that the follower has acknowledged.
     sent_round: u64,
     acked_round: u64,
-    /// When it was last sent something, and last replied.
+    /// The times of the last message to the follower and of its last reply.
     last_sent_at: Duration,
     last_reply_at: Duration,
     is_unresponsive: bool,
 }
 
-/// A read: it sees at least what was committed when it came.
+/// A pending read. It must observe every entry that was committed when it arrived.
 #[derive(Debug)]
 struct PendingRead {
     id: u64,
@@ -53,13 +55,14 @@ struct PendingRead {
 }
 
 impl Leadership {
-    /// When the next heartbeat is due.
+    /// Returns the time at which the next heartbeat is due.
     pub(super) fn next_heartbeat_at(&self) -> Duration {
         let earliest_due = self.followers.values().map(|follower| follower.last_sent_at + HEARTBEAT_INTERVAL).min();
         earliest_due.unwrap_or(Duration::MAX)
     }
 
-    /// Whether so few followers reply that others may long have elected another leader.
+    /// Returns `true` if fewer than a majority of nodes have replied recently, so another leader may already have been
+    /// elected.
     pub(super) fn has_lost_quorum(&self, now: Duration, majority: usize) -> bool {
         let replied_recently = |follower: &&Progress| now < follower.last_reply_at + 2 * MIN_ELECTION_TIMEOUT;
         self.followers.values().filter(replied_recently).count() + 1 < majority
@@ -67,7 +70,8 @@ impl Leadership {
 }
 
 impl<C> Raft<C> {
-    /// Begins to lead with an empty entry: only an entry of its own term tells a leader what is committed (section 8).
+    /// Becomes the leader and appends a no-op entry. A leader can determine the commit index only by committing an
+    /// entry from its own term (section 8).
     pub(super) fn become_leader(&mut self) {
         let term_start_index = self.log.last_position().index + 1;
         let progress = || Progress {
@@ -91,7 +95,7 @@ impl<C> Raft<C> {
         self.record_entry(term_start_index, Arc::new(Entry { term: self.ballot.term, command: None }));
     }
 
-    /// Takes a command into the log and says where; `None` if this node does not lead.
+    /// Appends a command to the log and returns its index, or returns `None` if this node is not the leader.
     pub(super) fn propose(&mut self, command: C) -> Option<u64> {
         if !self.is_leader() {
             return None;
@@ -101,11 +105,11 @@ impl<C> Raft<C> {
         Some(index)
     }
 
-    /// Takes in a read; [`Raft::take_ready_reads`] gives back its number when it may be answered. `false` if this node
-    /// does not
-    /// lead.
+    /// Registers a read. [`Raft::take_ready_reads`] returns the read's ID once the read can be served. Returns `false`
+    /// if this node is not the leader.
     ///
-    /// It waits for a round of replies that began after it: a leader that was deposed does not get one (section 8).
+    /// The read waits for a majority to acknowledge a round that started after the read arrived. A deposed leader
+    /// cannot complete such a round (section 8).
     pub(super) fn start_read(&mut self, read_id: u64) -> bool {
         let Role::Leader(leadership) = &mut self.role else { return false };
         leadership.round += 1;
@@ -114,7 +118,7 @@ impl<C> Raft<C> {
         true
     }
 
-    /// The reads that may be answered now from all that is committed.
+    /// Removes and returns the IDs of the reads that can now be served from committed state.
     pub(super) fn take_ready_reads(&mut self) -> Vec<u64> {
         match &mut self.role {
             Role::Leader(leadership) => std::mem::take(&mut leadership.ready_read_ids),
@@ -122,7 +126,7 @@ impl<C> Raft<C> {
         }
     }
 
-    /// Sends every follower what it has not been sent, and a heartbeat when one is due.
+    /// Sends each follower its unsent entries, or a heartbeat if one is due or a read needs confirmation.
     pub(super) fn replicate(&mut self) {
         let Role::Leader(leadership) = &mut self.role else { return };
         for (peer, follower) in &mut leadership.followers {
@@ -153,7 +157,8 @@ impl<C> Raft<C> {
         }
     }
 
-    /// The follower's side: agrees with the leader of a term that is not over.
+    /// Handles an append request on a follower. The request is rejected if its term is outdated or the log does not
+    /// match at `previous`.
     pub(super) fn handle_append_request(
         &mut self,
         from: &Arc<str>,
@@ -166,7 +171,8 @@ impl<C> Raft<C> {
         self.observe_term(term);
         let current_term = self.ballot.term;
         if term < current_term {
-            // It confirms no read: the asker may lead again in this node's term, and count its rounds anew.
+            // Reply with round 0 so that no read is confirmed. The sender may become leader again in this node's term
+            // and restart its round numbers.
             return Reply::Missing { term: current_term, round: 0, hint: 0 };
         }
         self.step_down();
@@ -178,16 +184,19 @@ impl<C> Raft<C> {
         }
         let match_index = previous.index + entries.len() as u64;
         for (index, entry) in (previous.index + 1..).zip(entries) {
-            // A message that was overtaken holds less than the log by now: only a conflict takes entries out.
+            // A reordered message can contain fewer entries than the log already has. Only a conflicting entry may
+            // truncate the log.
             if self.log.term_at(index) != Some(entry.term) {
                 self.record_entry(index, entry);
             }
         }
+        // Entries beyond the matched prefix may come from another leader, so they must not be committed.
         self.commit_index = self.commit_index.max(commit.min(match_index));
         Reply::Appended { term, round, matched: match_index }
     }
 
-    /// The leader's side: `Ok` says up to where the logs agree, `Err` up to where they may.
+    /// Handles an append reply on the leader. `Ok` contains the index up to which the logs match, and `Err` contains
+    /// the index up to which they may match.
     pub(super) fn handle_append_reply(
         &mut self,
         from: &Arc<str>,
@@ -206,7 +215,8 @@ impl<C> Raft<C> {
         match match_result {
             Ok(match_index) => {
                 follower.match_index = follower.match_index.max(match_index);
-                // What it was sent before it fell silent may be lost.
+                // Entries sent before the follower became unresponsive may have been lost, so resend from the match
+                // index.
                 let next_index = if was_unresponsive { 0 } else { follower.next_index };
                 follower.next_index = next_index.max(follower.match_index + 1);
             }
@@ -215,7 +225,7 @@ impl<C> Raft<C> {
         self.advance_commit_index();
     }
 
-    /// A follower did not reply.
+    /// Marks a follower as unresponsive after a request to it fails.
     pub(super) fn mark_unresponsive(&mut self, peer: &Arc<str>) {
         if let Role::Leader(leadership) = &mut self.role
             && let Some(follower) = leadership.followers.get_mut(peer)
@@ -224,7 +234,8 @@ impl<C> Raft<C> {
         }
     }
 
-    /// Commits what a majority has on disk, if it is of this term (section 5.4.2), and readies reads.
+    /// Commits the highest entry that a majority has on disk, provided that it is from the current term (section
+    /// 5.4.2). Then marks the confirmed reads as ready.
     pub(super) fn advance_commit_index(&mut self) {
         let majority = self.majority();
         // Deliberate bug in `raft-minority-commit`.
@@ -248,7 +259,7 @@ impl<C> Raft<C> {
     }
 }
 
-/// The greatest number that so many of these reach.
+/// Returns the highest value that at least `majority` of the given values reach.
 fn quorum_value(numbers: impl Iterator<Item = u64>, majority: usize) -> u64 {
     let mut numbers: Vec<u64> = numbers.collect();
     numbers.sort_unstable_by(|a, b| b.cmp(a));

@@ -1,4 +1,4 @@
-//! The rules of the consensus one by one (figures 2 and 8 of the paper): each test fails when its rule is left out.
+//! Tests each Raft rule individually (figures 2 and 8 of the paper). Each test fails if its rule is removed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use super::durable::{Ballot, PersistentState, Record};
 use super::log::{Entry, Position};
 use crate::node::dice::labeled_rng;
 
-/// A node `n1` of so many, with entries of these terms in its log.
+/// Creates node `n1` in a cluster of `size` nodes. `log` lists the term of each entry in its log.
 fn new_follower(size: usize, term: u64, log: &[u64]) -> Raft<u64> {
     let peers = (2..=size).map(|number| format!("n{number}").into()).collect();
     let mut recovered = PersistentState::default();
@@ -17,7 +17,7 @@ fn new_follower(size: usize, term: u64, log: &[u64]) -> Raft<u64> {
     Raft::start("n1".into(), peers, labeled_rng(1, "n1"), recovered)
 }
 
-/// Its command is its index.
+/// Creates an entry whose command is its index.
 fn entry(term: u64, index: u64) -> Arc<Entry<u64>> {
     Arc::new(Entry { term, command: Some(index) })
 }
@@ -30,7 +30,7 @@ fn log_terms(raft: &Raft<u64>) -> Vec<u64> {
     (1..=raft.log.last_position().index).filter_map(|index| raft.log.term_at(index)).collect()
 }
 
-/// Wins the election of the next term with the vote of `n2` (and `n3`, where that takes two), and has its log on disk.
+/// Creates a leader that has won the next term with a bare majority and has persisted its log.
 fn new_leader(size: usize, term: u64, log: &[u64]) -> Raft<u64> {
     let mut raft = new_follower(size, term, log);
     raft.tick(Duration::from_secs(1));
@@ -148,7 +148,7 @@ fn leader_starts_its_term_with_a_no_op_entry() {
     assert_eq!(new_follower(3, 3, &[1]).propose(7), None, "only the leader accepts commands");
 }
 
-/// Figure 8 of the paper.
+/// Reproduces the scenario in figure 8 of the paper.
 #[test]
 fn old_term_entry_commits_only_with_a_current_term_entry() {
     let mut raft = new_leader(5, 3, &[1, 2]);

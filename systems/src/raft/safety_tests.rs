@@ -1,4 +1,5 @@
-//! The safety of the consensus alone (figure 3 of the paper), under whatever a network and a power supply can do to it.
+//! Property tests of Raft's safety guarantees (figure 3 of the paper), with random network faults and crashes and no
+//! real I/O.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use super::durable::{PersistentState, Record};
 use super::log::Entry;
 use crate::node::dice::labeled_rng;
 
-/// What happens next; numbers are taken modulo what there is.
+/// One step of a test scenario. An index is taken modulo the number of messages or nodes.
 #[derive(Clone, Copy, Debug)]
 enum Event {
     Deliver(usize),
@@ -43,20 +44,20 @@ enum InFlightMessage {
     Reply(usize, usize, Reply),
 }
 
-/// A cluster whose messages lie about until an event picks one.
+/// A cluster whose messages stay in flight until an event selects them.
 struct TestCluster {
     names: Vec<Arc<str>>,
     nodes: Vec<Raft<u64>>,
     start_times: Vec<Duration>,
     disks: Vec<Vec<Record<u64>>>,
-    /// Whether a crash takes all that is on the disk.
+    /// Whether a crash erases the node's disk.
     wipe_disk_on_crash: bool,
     in_flight: Vec<InFlightMessage>,
     now: Duration,
     last_op_id: u64,
     leaders: BTreeMap<u64, usize>,
     committed: BTreeMap<u64, Arc<Entry<u64>>>,
-    /// For each open read, what was committed anywhere when it began.
+    /// For each pending read, the highest index that was committed on any node when the read started.
     pending_reads: BTreeMap<u64, u64>,
     completed_reads: usize,
 }
@@ -161,7 +162,7 @@ impl TestCluster {
         }
     }
 
-    /// Does what the node wants done, then looks for what must never be.
+    /// Performs the node's pending effects, and then checks the safety properties.
     fn flush_and_check(&mut self, node: usize) {
         self.nodes[node].replicate();
         let effects = self.nodes[node].take_effects();
@@ -200,7 +201,8 @@ impl TestCluster {
         }
     }
 
-    /// Entries of one index and term have the same logs before them.
+    /// Checks the log matching property: if two logs have an entry with the same index and term, all earlier entries
+    /// match.
     fn check_logs(&self) {
         for (left, right) in self.nodes.iter().zip(self.nodes.iter().skip(1)) {
             let common_len = left.log.last_position().index.min(right.log.last_position().index);

@@ -1,5 +1,5 @@
-//! Any node serves any request: it takes the request to the leader, and asks again while there is time. That is safe because
-//! a command takes effect once however often it is sent (`super::machine`).
+//! Lets any node serve any request by forwarding it to the leader and retrying until a timeout. Retries are safe
+//! because the state machine deduplicates commands (`super::machine`).
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -16,16 +16,17 @@ use crate::shortener::commands::{Execute, unexpected_outcome};
 use crate::shortener::machine::{Command, Outcome, Proposal, StateMachine};
 use crate::shortener::session::SequenceNumbers;
 
-/// How long a request is tried; shorter than a client waits for a node, longer than most elections.
+/// The total time for which a request is retried. It is shorter than the client's timeout and longer than most
+/// elections.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(850);
 
-/// How long one leader is waited for before it is asked again.
+/// The timeout for a single attempt.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(400);
 
-/// How long a node that was told by one that it does not lead waits before it asks again.
+/// The delay before retrying after a failed attempt.
 const RETRY_DELAY: Duration = Duration::from_millis(20);
 
-/// A node's way to the leader; clones are the same.
+/// Forwards requests to the current leader. Clones share the same state.
 #[derive(Clone)]
 pub(super) struct Service {
     node_id: Arc<str>,
@@ -54,12 +55,13 @@ impl Service {
         }
     }
 
-    /// The shortener on it; with `local_state` it answers reads from that state.
+    /// Converts the service into a link store. If `local_state` is given, reads are served from that local state
+    /// instead of by the leader.
     pub(super) fn into_links(self, local_state: Option<Arc<Mutex<StateMachine>>>) -> RaftLinks {
         RaftLinks { service: self, local_state }
     }
 
-    /// Has a command done.
+    /// Replicates a command through the leader and returns its outcome.
     async fn run_command(&self, command: Command) -> Result<Outcome, Unavailable> {
         let (pending_command, settled) = self.sequence_numbers.next();
         let session = (self.node_id.clone(), self.incarnation);
@@ -72,17 +74,18 @@ impl Service {
         .await
     }
 
-    /// Takes a request to whoever leads until it is answered or time is up.
+    /// Forwards a request to the current leader, retrying until it gets an outcome or times out.
     ///
-    /// Only what was never sent surely had no effect: a leader that says that it leads no more may have taken in another
-    /// copy before, and that may still be committed by the next.
+    /// A failed request is known to have had no effect only if it was never sent. A node that replies that it is no
+    /// longer the leader may have appended an earlier copy, which the next leader can still commit.
     async fn forward_to_leader(&self, request: ClientRequest) -> Result<Outcome, Unavailable> {
         let deadline = Instant::now() + REQUEST_TIMEOUT;
         let mut leader_updates = self.leader.subscribe();
         let mut was_sent = false;
         while let Some(leader) = wait_for_leader(&mut leader_updates, deadline).await {
             let attempt_deadline = deadline.min(Instant::now() + ATTEMPT_TIMEOUT);
-            // A new leader answers sooner than one that is gone.
+            // Abandon the attempt if the leader changes, because the new leader will respond sooner than the old
+            // leader.
             let response = tokio::select! {
                 biased;
                 response = self.send_to_leader(&leader, request.clone(), attempt_deadline) => response,
@@ -119,12 +122,12 @@ impl Service {
     }
 }
 
-/// The leader, as soon as there is one; `None` if there is none in time.
+/// Waits until a leader is known. Returns `None` if the deadline passes first.
 async fn wait_for_leader(leader_updates: &mut Subscriber<Option<Arc<str>>>, deadline: Instant) -> Option<Arc<str>> {
     timeout_at(deadline, leader_updates.wait_for(Clone::clone)).await.ok()
 }
 
-/// Links that are kept in the replicated log.
+/// A link store backed by the replicated log.
 #[derive(Clone)]
 pub(crate) struct RaftLinks {
     service: Service,
@@ -132,12 +135,12 @@ pub(crate) struct RaftLinks {
 }
 
 impl RaftLinks {
-    /// This node, and in which incarnation it is.
+    /// Returns this node's ID and incarnation number.
     pub(crate) fn local_identity(&self) -> (&Arc<str>, u64) {
         (&self.service.node_id, self.service.incarnation)
     }
 
-    /// In which incarnation a node is now; an `Err` if it does not answer.
+    /// Returns the current incarnation number of `node`, or an error if the node does not respond.
     pub(crate) async fn incarnation_of(&self, node: &Arc<str>) -> Result<u64, CallError> {
         let Service { node_id, incarnation, peers, .. } = &self.service;
         if node == node_id {
@@ -151,7 +154,8 @@ impl RaftLinks {
 }
 
 impl Execute for RaftLinks {
-    /// A redirect is counted, so it is as linearizable as any other command, unless a node answers from its own state.
+    /// Executes a command through the log. Following a link increments a counter, so it is as linearizable as any other
+    /// command, unless the node serves reads from its local state.
     async fn execute(&self, command: Command) -> Result<Outcome, Unavailable> {
         let (Some(local_state), Command::Follow { code }) = (&self.local_state, &command) else {
             return self.service.run_command(command).await;
@@ -159,7 +163,7 @@ impl Execute for RaftLinks {
         let target = local_state.lock().expect("the mutex is not poisoned").target(code);
         let service = self.service.clone();
         spawn(async move {
-            // The client has its answer; a redirect that can't be counted now is not counted.
+            // The client already has its response. If the command fails, the redirect is not counted.
             let _result = service.run_command(command).await;
         });
         Ok(Outcome::Target(target))

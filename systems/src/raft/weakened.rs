@@ -1,4 +1,4 @@
-//! Weakened variants: each leaves one rule of Raft out, and claims what it can't hold any more.
+//! Buggy variants of Raft. Each variant disables one safety rule but still claims linearizability.
 
 use super::{RAFT, Rule, Rules, node};
 use crate::system::description::{
@@ -8,7 +8,7 @@ use crate::system::{Claim, Level, MINIMUM, System};
 
 const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: true }];
 
-/// Weakened: a node answers reads from what it has applied itself.
+/// A buggy variant in which each node serves reads from its local state.
 pub const RAFT_STALE_READ: System = System {
     name: "raft-stale-read",
     about: "`raft`, but every node serves reads from its local state",
@@ -35,7 +35,7 @@ pub const RAFT_STALE_READ: System = System {
     ..RAFT
 };
 
-/// Weakened: a node votes and acknowledges entries before its disk has them.
+/// A buggy variant in which a node votes and acknowledges entries before syncing them to disk.
 pub const RAFT_NO_FSYNC: System = System {
     name: "raft-no-fsync",
     about: "`raft`, but the log is synced only once per second, and responses do not wait for it",
@@ -61,7 +61,7 @@ pub const RAFT_NO_FSYNC: System = System {
     ..RAFT
 };
 
-/// Weakened: a leader answers before a majority has the entry.
+/// A buggy variant in which the leader responds before a majority has the entry.
 pub const RAFT_REPLY_BEFORE_COMMIT: System = System {
     name: "raft-reply-before-commit",
     about: "`raft`, but the leader acknowledges a write before it is committed",
@@ -86,7 +86,7 @@ pub const RAFT_REPLY_BEFORE_COMMIT: System = System {
     ..RAFT
 };
 
-/// Weakened: an entry counts as committed one copy too early.
+/// A buggy variant whose commit quorum is one node short of a majority.
 pub const RAFT_MINORITY_COMMIT: System = System {
     name: "raft-minority-commit",
     about: "`raft`, but the commit quorum is one node short of a majority",
@@ -113,7 +113,7 @@ pub const RAFT_MINORITY_COMMIT: System = System {
     ..RAFT
 };
 
-/// Weakened: whoever asks first is elected, whatever it has missed.
+/// A buggy variant in which a node votes for the first candidate, even if the candidate's log is outdated.
 pub const RAFT_ANY_LEADER: System = System {
     name: "raft-any-leader",
     about: "`raft`, but voters do not check that the candidate's log is up to date",
@@ -140,7 +140,7 @@ pub const RAFT_ANY_LEADER: System = System {
     ..RAFT
 };
 
-/// Weakened: a command that was asked for again takes effect again.
+/// A buggy variant in which a retried command takes effect twice.
 pub const RAFT_REPEATS: System = System {
     name: "raft-repeats",
     about: "`raft` without idempotency keys, so a retried command is applied twice",

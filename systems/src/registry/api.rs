@@ -1,4 +1,5 @@
-//! The HTTP interface: `PUT /names/{name}` with a process starts it under that name, `GET /names/{name}` calls it.
+//! The HTTP API for the registry. `PUT /names/{name}` starts the process in the request body under that name, and
+//! `GET /names/{name}` calls the process.
 
 use axum::Router;
 use axum::extract::{Path, State};
@@ -9,7 +10,7 @@ use axum::routing::put;
 use super::{NameRegistry, RegistrationOutcome};
 use crate::net::json;
 
-/// The routes of a node.
+/// Builds a node's HTTP router.
 pub(super) fn router<N: NameRegistry>(registry: N) -> Router {
     Router::new()
         .route("/names/{name}", put(register::<N>).get(call::<N>))
@@ -17,7 +18,8 @@ pub(super) fn router<N: NameRegistry>(registry: N) -> Router {
         .with_state(registry)
 }
 
-/// The process that holds the name: the one that was to get it, or with 409 another.
+/// Registers a process and responds with the name's holder. The status is 409 if another process already holds the
+/// name.
 async fn register<N: NameRegistry>(State(registry): State<N>, Path(name): Path<String>, process: String) -> Response {
     match registry.register(&name, &process).await {
         Ok(RegistrationOutcome::Granted) => json::response(&process),
@@ -26,7 +28,7 @@ async fn register<N: NameRegistry>(State(registry): State<N>, Path(name): Path<S
     }
 }
 
-/// The process that answered; `null` if nobody has the name.
+/// Calls the named process and responds with its identity, or with `null` if the name is not registered.
 async fn call<N: NameRegistry>(State(registry): State<N>, Path(name): Path<String>) -> Response {
     match registry.call(&name).await {
         Ok(process) => json::response(&process),

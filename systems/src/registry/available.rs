@@ -1,4 +1,5 @@
-//! Names on a roster: every node answers what it sees, and two holders are one again when they see each other.
+//! An always-available registry built on a roster. Each node responds from its local view, and a name conflict is
+//! resolved when the two holders' nodes see each other.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +17,7 @@ use crate::node::{Node, NodeFuture, spawn};
 use crate::system::description::{Failure, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 
-/// The system: one holder for each name, soon after the network is whole.
+/// The available registry. Each name has a single holder soon after the network heals.
 pub const REGISTRY: System = System {
     name: "registry",
     about: "global process registry that stays available and resolves name conflicts after a partition heals",
@@ -48,7 +49,7 @@ pub const REGISTRY: System = System {
     start: |node| start(node, ConflictPolicy::Resolved),
 };
 
-/// Weakened: two holders of a name stay two.
+/// A buggy variant that never resolves name conflicts.
 pub const REGISTRY_UNRESOLVED: System = System {
     name: "registry-unresolved",
     about: "`registry` without conflict resolution: two processes with the same name both keep it",
@@ -75,17 +76,17 @@ pub const REGISTRY_UNRESOLVED: System = System {
     ..REGISTRY
 };
 
-/// What becomes of a name that two have.
+/// The policy for two processes that hold the same name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ConflictPolicy {
     Resolved,
     Ignored,
 }
 
-/// The processes of a node, by their names.
+/// A node's local processes, keyed by registered name.
 type LocalProcesses = BTreeMap<String, String>;
 
-/// A node; clones are the same.
+/// A handle to one node's registry. Clones share the same state.
 #[derive(Clone, Debug)]
 struct Registry {
     roster: Roster<LocalProcesses>,
@@ -93,7 +94,8 @@ struct Registry {
 }
 
 impl Registry {
-    /// The holder that this node sees, and its node: its own process, or that of the node whose name comes first.
+    /// Returns the node and process that hold `name` in this node's view. A local process takes precedence, followed by
+    /// the node whose name sorts first.
     fn find_holder(&self, name: &str) -> Option<(Arc<str>, String)> {
         if let Some(local) = self.roster.with_local(|local| local.get(name).cloned()) {
             return Some((self.roster.node_id.clone(), local));
@@ -103,7 +105,8 @@ impl Registry {
         self.roster.visible_peer_states().into_iter().find_map(lookup_on_peer)
     }
 
-    /// Stops every process of this node whose name is also held by a node that comes before this one.
+    /// Stops each local process whose name is also held on a node that sorts before this node. The check repeats
+    /// whenever the roster changes.
     async fn resolve_conflicts(self) {
         let mut changes = self.roster.subscribe();
         loop {

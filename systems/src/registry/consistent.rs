@@ -1,8 +1,10 @@
-//! Names in a replicated log: a name is given in the log's order, and taken from a process only when it is known to be dead.
+//! A linearizable registry built on a replicated log. Names are assigned in log order, and a name is reassigned only
+//! when its holder is known to be dead.
 //!
-//! A name is a link whose target says which process holds it: its node, and in which incarnation of the node it was started. A
-//! process is dead when its node is in a later incarnation; nobody can take its name before, so that a name whose node is down,
-//! or cut off, waits for it. Whoever finds a dead holder takes its place by compare-and-set.
+//! Each name is stored as a link whose target identifies the holder: the process, its node, and the node's incarnation
+//! at the time of registration. A process is known to be dead once its node has a later incarnation. Until then, the
+//! name stays reserved, even if the node is down or partitioned. A registration that finds a dead holder replaces it
+//! with compare-and-set.
 
 use std::fmt;
 use std::sync::Arc;
@@ -14,7 +16,7 @@ use crate::shortener::{Links, WriteResult};
 use crate::system::description::SystemDescription;
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 
-/// The system: never two.
+/// The consistent registry, in which a name never has two holders.
 pub const REGISTRY_RAFT: System = System {
     name: "registry-raft",
     about: "global process registry on a Raft log; a name never has two holders",
@@ -33,7 +35,7 @@ pub const REGISTRY_RAFT: System = System {
     start: |node| raft::start(node, |links| api::router(Registry(links))),
 };
 
-/// Who holds a name.
+/// The process that holds a name, and the node incarnation in which it runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Holder {
     incarnation: u64,
@@ -61,7 +63,7 @@ impl Holder {
     }
 }
 
-/// Names as links.
+/// A registry that stores each name as a replicated link.
 #[derive(Clone)]
 struct Registry(RaftLinks);
 
@@ -74,7 +76,7 @@ impl NameRegistry for Registry {
         };
         let holder = Holder::parse(&current_holder)?;
         match self.0.incarnation_of(&holder.node).await {
-            // Its node was started again since.
+            // The holder's node has restarted since the registration, so the holder is dead.
             Ok(incarnation) if incarnation > holder.incarnation => {
                 match conflicting_holder(self.0.compare_and_set(name, &current_holder, &new_holder).await?)? {
                     None => Ok(RegistrationOutcome::Granted),
@@ -95,7 +97,7 @@ impl NameRegistry for Registry {
     }
 }
 
-/// Who holds the name after all; `None` if it was given as asked.
+/// Returns the current holder if a claim or compare-and-set was refused, or `None` if it succeeded.
 fn conflicting_holder(response: WriteResult) -> Result<Option<String>, Unavailable> {
     match response {
         WriteResult::Done => Ok(None),

@@ -1,20 +1,22 @@
-//! `registry`: global names, each for one process of the whole cluster; whoever is asked calls the process by its name.
+//! `registry`: a cluster-wide registry that maps each name to one process. Any node can call a process by its name.
 //!
-//! A process lives on the node at which it registered, and is in its memory only. Every node has a [`crate::membership::roster`] of the
-//! names that all hold, and answers whatever it can see of it: on each side of a cut a name may get a holder. When they
-//! see each other again the node whose name comes first keeps it, and the other process is stopped. Source: Erlang's
-//! `global`, which resolves a name that two processes have when their nodes connect. Gilbert and Lynch, "Brewer's
-//! conjecture", 2002, say why it can't be both one and always there; [`consistent`] is the other choice.
+//! A process lives on the node where it registered and exists only in memory. Each node keeps a
+//! [`crate::membership::roster`] of all registered names and responds from its local view, so each side of a partition
+//! can register the same name. When the partition heals, the node whose name sorts first keeps the registration, and
+//! the other process is stopped. Source: Erlang's `global`, which resolves name conflicts when nodes connect. Gilbert
+//! and Lynch, "Brewer's conjecture", 2002, show that a registry cannot be both consistent and always available.
+//! [`consistent`] makes the opposite trade-off.
 //!
-//! `global` differs in two ways. It registers under a lock on all connected nodes, so that without a cut a name never has two holders;
-//! here two nodes may give it out at the same moment. And since OTP 25 it answers the loss of one link by dropping others
-//! (`prevent_overlapping_partitions`); here a node keeps all that it reaches.
+//! `global` differs in two ways. First, it registers a name under a lock on all connected nodes, so a name has two
+//! holders only after a partition. Here, two connected nodes can register the same name concurrently. Second, since OTP
+//! 25, `global` reacts to a lost link by dropping other links (`prevent_overlapping_partitions`). Here, a node stays
+//! connected to every node that it can reach.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`available`] | the registry on a roster: always there |
-//! | [`consistent`] | the registry on a replicated log: never two |
-//! | [`api`], [`client`] | the HTTP interface of both, and the client for it |
+//! | [`available`] | An always-available registry built on a roster |
+//! | [`consistent`] | A registry built on a replicated log, in which a name never has two holders |
+//! | [`api`], [`client`] | The HTTP API of both registries, and its client |
 
 #[doc(hidden)]
 pub mod api;
@@ -28,24 +30,25 @@ use std::future::Future;
 
 use crate::net::call::Unavailable;
 
-/// What came of a registration.
+/// The outcome of a registration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum RegistrationOutcome {
-    /// The process has the name.
+    /// The process now holds the name.
     Granted,
-    /// Another has it.
+    /// The given process already holds the name.
     AlreadyHeld(String),
 }
 
-/// A way to keep names: what a node does with a request that reached it.
+/// The operations that a registry node provides to its clients.
 trait NameRegistry: Clone + Send + Sync + 'static {
-    /// Starts a process at this node and gives it a name, if no other has it.
+    /// Starts `process` on this node and registers it as `name`, unless another process holds the name.
     fn register(
         &self,
         name: &str,
         process: &str,
     ) -> impl Future<Output = Result<RegistrationOutcome, Unavailable>> + Send;
 
-    /// Calls the process of this name, wherever it is; it answers who it is. `None` if nobody has the name.
+    /// Calls the process registered as `name` on any node and returns its identity, or `None` if the name is not
+    /// registered.
     fn call(&self, name: &str) -> impl Future<Output = Result<Option<String>, Unavailable>> + Send;
 }

@@ -1,4 +1,4 @@
-//! The HTTP interface, the same for every variant.
+//! The link shortener's HTTP API, which all variants share.
 
 use std::sync::Arc;
 
@@ -21,16 +21,16 @@ pub use super::client::FENCING_TOKEN;
 pub use crate::compat::in_shortener_api::*;
 pub use crate::net::call::EFFECT_HEADER;
 
-/// The longest url that is accepted, in bytes.
+/// The maximum length of a URL, in bytes.
 const MAX_URL_BYTES: usize = 2048;
 
-/// The longest alias, in bytes.
+/// The maximum length of an alias, in bytes.
 const MAX_ALIAS_BYTES: usize = 128;
 
-/// One variant, whichever it is: all share the code of these routes.
+/// The link store behind the routes. It is a trait object so that all variants share the same route code.
 type SharedLinks = Arc<dyn Links>;
 
-/// The routes, over one variant's way to keep links.
+/// Builds the HTTP router on top of a variant's link store.
 pub fn router(links: impl Links) -> Router {
     let links: SharedLinks = Arc::new(links);
     Router::new()
@@ -43,7 +43,7 @@ pub fn router(links: impl Links) -> Router {
         .with_state(links)
 }
 
-/// The part of a path that names a link or a lock; a path that is no text leads nowhere.
+/// Extracts the path segment that names a link or a lock. A segment that is not valid text results in a 404 response.
 struct Name(String);
 
 impl<S: Send + Sync> FromRequestParts<S> for Name {
@@ -83,7 +83,8 @@ async fn create(
     })
 }
 
-/// The link as a browser takes it: at the host that was asked, as the client names it.
+/// Returns the short link's URL, using the host from the request's `Host` header. Returns a relative URL if there is no
+/// valid `Host` header.
 fn short_link(headers: &HeaderMap, code: &str) -> String {
     let host = headers.get(header::HOST).and_then(|host| host.to_str().ok());
     host.map_or_else(|| format!("/{code}"), |host| format!("http://{host}/{code}"))
@@ -114,18 +115,20 @@ async fn put(
     respond(result, StatusCode::PRECONDITION_FAILED, || url.into_response())
 }
 
-/// How often a write with several allowed targets looks again when others write one of them in between.
+/// The maximum number of compare-and-set attempts for a write that allows several current targets. Concurrent writes
+/// can force a retry.
 const MAX_CAS_ATTEMPTS: usize = 8;
 
-/// Re-targets a link whose target is one of these. Each try is one compare-and-set, and a refusal says what to try next: it is the
-/// last word only if the target is none of them.
+/// Retargets a link if its current target is in `allowed`. Each attempt is one compare-and-set. A rejected attempt
+/// returns the current target, which the next attempt expects. The rejection is final only if that target is not in
+/// `allowed`.
 async fn retarget_if_one_of(
     links: &SharedLinks,
     code: &str,
     allowed: &[String],
     url: &str,
 ) -> Result<WriteResult, Unavailable> {
-    // No target is empty.
+    // A target is never empty, so the empty string never matches.
     let mut expected_url = allowed.first().map_or("", String::as_str);
     for _ in 0..MAX_CAS_ATTEMPTS {
         let result = links.compare_and_set(code, expected_url, url).await?;
@@ -138,13 +141,13 @@ async fn retarget_if_one_of(
     Err(Unavailable::NoEffect(format!("others wrote {code} {MAX_CAS_ATTEMPTS} times in between")))
 }
 
-/// `If-Match: *` fails where nothing is.
+/// Turns `Absent` into `Refused`, because `If-Match: *` fails if the resource does not exist.
 fn refused_if_absent(result: WriteResult) -> WriteResult {
     if result == WriteResult::Absent { WriteResult::Refused(None) } else { result }
 }
 
-/// A client may ask with `Cache-Control` for a copy of this node's own, or for none at all (RFC 9111, section 5.2.1). Who asks for
-/// the head alone does not follow the link.
+/// Follows a link. A client can use `Cache-Control` to request only this node's cached copy or to bypass the cache (RFC
+/// 9111, section 5.2.1). A HEAD request does not count as following the link.
 async fn follow(method: Method, State(links): State<SharedLinks>, Name(code): Name, headers: HeaderMap) -> Response {
     let result = if method == Method::HEAD {
         links.look(&code).await
@@ -162,7 +165,7 @@ async fn follow(method: Method, State(links): State<SharedLinks>, Name(code): Na
     }
 }
 
-/// The winner is followed; each sibling that was kept is named in a `Link` header of its own (RFC 8288).
+/// Builds a redirect to the winning URL. Each retained sibling is listed in a separate `Link` header (RFC 8288).
 fn redirect_response(target: Target) -> Response {
     let mut response = (StatusCode::FOUND, [(header::LOCATION, target.url.clone())], target.url).into_response();
     for sibling in target.siblings {
@@ -206,7 +209,7 @@ async fn lock(State(links): State<SharedLinks>, Name(name): Name) -> Response {
     }
 }
 
-/// With `If-Match: "<token>"` the lock is given back only if that is its holder's token.
+/// Releases a lock. With `If-Match: "<token>"`, the lock is released only if the token belongs to the current holder.
 async fn unlock(State(links): State<SharedLinks>, Name(name): Name, headers: HeaderMap) -> Response {
     let result = match parse_if_match(&headers) {
         Ok(None) => links.unlock(&name, None).await,
@@ -223,9 +226,10 @@ async fn unlock(State(links): State<SharedLinks>, Name(name): Name, headers: Hea
 
 const INVALID_TOKEN_MESSAGE: &str = "If-Match must be `*` or fencing tokens in double quotes";
 
-/// Gives a lock back if its holder has one of these tokens. A token that was refused once is never the holder's again.
+/// Releases a lock if the holder's token is in `tokens`. One pass is enough, because a rejected token never becomes the
+/// holder's token again.
 async fn unlock_with_any_token(links: &SharedLinks, name: &str, tokens: &[u64]) -> Result<WriteResult, Unavailable> {
-    // No token is 0: it is refused, and says who holds the lock.
+    // A token is never 0, so this unlock is rejected, and the rejection identifies the current holder.
     let mut result = if tokens.is_empty() { links.unlock(name, Some(0)).await? } else { WriteResult::Refused(None) };
     for token in tokens {
         result = links.unlock(name, Some(*token)).await?;
@@ -236,7 +240,7 @@ async fn unlock_with_any_token(links: &SharedLinks, name: &str, tokens: &[u64]) 
     Ok(result)
 }
 
-/// The answer to a write with a token; a stale one is answered with the newest.
+/// Builds the response to a write with a fencing token. If the token is stale, the body contains the newest token.
 fn fenced_write_response(result: Result<FencedWriteResult, Unavailable>, url: String) -> Response {
     match result {
         Ok(FencedWriteResult::Done) => url.into_response(),
@@ -250,7 +254,7 @@ fn parse_u64_header(header: &HeaderValue) -> Option<u64> {
     header.to_str().ok()?.parse().ok()
 }
 
-/// The url and the alias of a form, or what is wrong with it.
+/// Validates a form and returns its URL and optional alias, or an error message.
 fn parse_link_form(form: Result<Form<LinkForm>, FormRejection>) -> Result<(String, Option<String>), String> {
     let Form(fields) = form.map_err(|error| error.body_text())?;
     let url = fields.url.ok_or("the form field `url` is missing")?;
@@ -264,7 +268,8 @@ fn parse_link_form(form: Result<Form<LinkForm>, FormRejection>) -> Result<(Strin
     if url.len() > MAX_URL_BYTES {
         return Err("the url is longer than 2048 bytes".into());
     }
-    // No url has these (RFC 3986, appendix C), and they would end the url in a `Link` or an `If-Match`.
+    // URLs cannot contain these characters (RFC 3986, appendix C). They would also terminate the URL in a `Link` or
+    // `If-Match` header.
     if !url.bytes().all(|byte| byte.is_ascii_graphic() && !b"<>\"".contains(&byte)) {
         return Err("the url holds a character that must be percent-encoded".into());
     }
@@ -275,13 +280,13 @@ fn parse_link_form(form: Result<Form<LinkForm>, FormRejection>) -> Result<(Strin
     Ok((url, alias))
 }
 
-/// Whether `GET /alias` would lead to it: a path of one part that means nothing else.
+/// Returns whether `GET /alias` would reach the link. The alias must be a single path segment with no special meaning.
 fn is_valid_alias(alias: &str) -> bool {
     let is_unreserved = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte);
     alias.len() <= MAX_ALIAS_BYTES && alias.bytes().all(is_unreserved) && !["txn", ".", ".."].contains(&alias)
 }
 
-/// The answer to a write; a refusal is answered `refusal_status`, with the current url as the body.
+/// Builds the response to a write. A rejected write gets the status `refusal_status`, with the current URL as the body.
 fn respond(
     result: Result<WriteResult, Unavailable>,
     refusal_status: StatusCode,

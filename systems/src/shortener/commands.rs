@@ -1,4 +1,5 @@
-//! The link shortener over whoever has commands executed: every request is one command, and its outcome is the answer.
+//! Implements the link shortener on top of any command executor. Each request becomes one command, and the command's
+//! outcome becomes the response.
 
 use std::future::Future;
 
@@ -7,12 +8,12 @@ use async_trait::async_trait;
 use super::machine::{Command, Outcome};
 use super::{FencedWriteResult, Links, Lock, MicroOperation, Target, TransactionResult, Unavailable, WriteResult};
 
-/// Has commands executed, wherever that is.
+/// Executes commands, either locally or on other nodes.
 pub(crate) trait Execute: Send + Sync + 'static {
-    /// What came of a command.
+    /// Executes a command and returns its outcome.
     fn execute(&self, command: Command) -> impl Future<Output = Result<Outcome, Unavailable>> + Send;
 
-    /// How often a link was followed: no command, because it changes nothing.
+    /// Returns the number of times that a link was followed. This is not a command because it changes nothing.
     fn redirects(&self, code: &str) -> impl Future<Output = Result<u64, Unavailable>> + Send;
 }
 
@@ -23,7 +24,8 @@ async fn execute_write(links: &impl Execute, command: Command) -> Result<WriteRe
     }
 }
 
-/// A node of another version, or a command whose session had ended: nobody can say what came of it.
+/// Returns the error for an outcome of the wrong type. The cause is a node that runs another version, or a command
+/// whose session had ended. The command may have taken effect.
 pub(crate) fn unexpected_outcome(outcome: &Outcome) -> Unavailable {
     Unavailable::MayTakeEffect(format!("the answer was {outcome:?}"))
 }
@@ -46,7 +48,7 @@ impl<E: Execute> Links for E {
         execute_write(self, Command::CompareAndSet { code: code.into(), old: old.into(), new: new.into() }).await
     }
 
-    /// A redirect is counted, so it is a command like any other.
+    /// Following a link increments its redirect count, so it is executed as a command.
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         match self.execute(Command::Follow { code: code.into() }).await? {
             Outcome::Target(target) => Ok(target.map(Target::from)),

@@ -1,17 +1,17 @@
-//! Header fields that are lists: `Cache-Control` (RFC 9111, section 5.2) and `If-Match` (RFC 9110, section 13.1.1).
+//! Parses the list-valued headers `Cache-Control` (RFC 9111, section 5.2) and `If-Match` (RFC 9110, section 13.1.1).
 
 use axum::http::{HeaderMap, HeaderName, header};
 
-/// What `If-Match` asks of the present state.
+/// The precondition in an `If-Match` header.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Condition {
-    /// `*`: that there is one.
+    /// `*`: the resource must exist.
     Any,
-    /// That it is one of these; of none if all were weak, which match nothing here.
+    /// The current value must be one of these tags. Weak tags never match, so the list is empty if all tags were weak.
     OneOf(Vec<String>),
 }
 
-/// The condition of a request, if it has one; an `Err` if it can't be read.
+/// Parses the request's `If-Match` header. Returns `None` if the header is absent, and an error if it is malformed.
 pub(super) fn parse_if_match(headers: &HeaderMap) -> Result<Option<Condition>, ()> {
     if !headers.contains_key(header::IF_MATCH) {
         return Ok(None);
@@ -25,7 +25,7 @@ pub(super) fn parse_if_match(headers: &HeaderMap) -> Result<Option<Condition>, (
     tags.map(|tags| Some(Condition::OneOf(tags))).ok_or(())
 }
 
-/// Whether `Cache-Control` has this directive, in whatever case, with or without an argument.
+/// Returns whether `Cache-Control` contains this directive, with or without an argument. The match is case-insensitive.
 pub(super) fn has_cache_directive(headers: &HeaderMap, directive: &str) -> bool {
     let directive_name = |item: &[u8]| item.split(|byte| *byte == b'=').next().unwrap_or_default().to_ascii_lowercase();
     list_items(headers, &header::CACHE_CONTROL)
@@ -33,7 +33,7 @@ pub(super) fn has_cache_directive(headers: &HeaderMap, directive: &str) -> bool 
         .any(|item| directive_name(item).trim_ascii() == directive.as_bytes())
 }
 
-/// The items of all lines of a field: what stands between commas that are not in double quotes.
+/// Returns the list items from all lines of a header. Items are separated by commas outside of double quotes.
 fn list_items<'h>(headers: &'h HeaderMap, name: &HeaderName) -> Vec<&'h [u8]> {
     let mut items = Vec::new();
     for line in headers.get_all(name) {

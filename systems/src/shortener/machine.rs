@@ -1,10 +1,10 @@
-//! The state machine of those variants whose nodes keep the links themselves and execute one command after another: links,
-//! their counts and histories, and locks. The same commands in the same order give the same state and the same outcomes,
-//! on every node and in every incarnation.
+//! The state machine for the variants whose nodes store links themselves and execute commands sequentially. It holds
+//! links, redirect counts, histories and locks. It is deterministic: the same commands in the same order produce the
+//! same state and outcomes on every node and in every incarnation.
 //!
-//! A command may come twice, because its frame was doubled or its node asked again. It takes effect once: every
-//! node's commands of one incarnation are a session, which keeps the outcomes that may still be asked for (Ongaro's
-//! dissertation, section 6.3).
+//! A command can arrive twice because the network duplicated it or its node retried it, but it takes effect only once.
+//! The commands from one incarnation of a node form a session, which caches the outcomes that may still be requested
+//! (Ongaro's dissertation, section 6.3).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use super::transaction::{TransactionView, Write, accessed_codes, written_codes};
 use super::{FencedWriteResult, Lock, MicroOperation, TransactionResult, WriteResult, describe_link};
 use crate::node::monitor::states::StateLog;
 
-/// What can be done.
+/// A command for the state machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Command {
     Create { code: String, url: String },
@@ -31,7 +31,7 @@ pub(crate) enum Command {
 }
 
 impl Command {
-    /// The links that it may change.
+    /// Returns the codes of the links that this command may change.
     pub(crate) fn codes(&self) -> BTreeSet<&str> {
         match self {
             Command::Create { code, .. }
@@ -47,7 +47,7 @@ impl Command {
     }
 }
 
-/// What came of it.
+/// The result of a [`Command`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Outcome {
     Written(WriteResult),
@@ -56,33 +56,35 @@ pub(crate) enum Outcome {
     Fenced(FencedWriteResult),
     Lock(Lock),
     Redirects(u64),
-    /// Its node does not wait for it any more, and it took no effect now.
+    /// The command's node is no longer waiting for it, so this delivery had no effect.
     Expired,
 }
 
-/// A command, and whose it is.
+/// A command, together with the session information that is needed to detect duplicates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Proposal {
-    /// The node that a client asked, and which incarnation that was.
+    /// The node that received the client's request, and that node's incarnation number.
     pub(crate) session: (Arc<str>, u64),
-    /// Its place among the session's commands.
+    /// The command's sequence number within the session.
     pub(crate) number: u64,
-    /// The session waits for no command below this number any more.
+    /// The session is no longer waiting for any command below this number.
     pub(crate) settled: u64,
     pub(crate) command: Command,
 }
 
-/// All state.
+/// The complete state of the link shortener.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct StateMachine {
     links: BTreeMap<String, Link>,
     histories: BTreeMap<String, Vec<i64>>,
     locks: BTreeMap<String, u64>,
-    /// The newest token that each link was written with. It outlives the link, as a holder may that comes late.
+    /// The newest fencing token that each link was written with. The token outlives the link, because a write from an
+    /// old lock holder can arrive after a deletion.
     fencing_tokens: BTreeMap<String, u64>,
     last_token: u64,
     sessions: BTreeMap<(Arc<str>, u64), Session>,
-    /// Only without the rule that tells repeats: a command is done as often as the log has it.
+    /// Disables duplicate detection, so that a command executes once per occurrence in the log. Only a buggy variant
+    /// sets this flag.
     skips_deduplication: bool,
 }
 
@@ -99,12 +101,12 @@ struct Session {
 }
 
 impl StateMachine {
-    /// One that does not know a command again.
+    /// Creates a state machine that does not detect duplicate commands.
     pub(crate) fn without_sessions() -> StateMachine {
         StateMachine { skips_deduplication: true, ..StateMachine::default() }
     }
 
-    /// Applies a command, unless it was applied before: then the outcome is the first one's.
+    /// Applies a command. If the command was already applied, returns its original outcome instead.
     pub(crate) fn apply(&mut self, proposal: &Proposal) -> Outcome {
         if self.skips_deduplication {
             return self.execute(&proposal.command);
@@ -124,17 +126,17 @@ impl StateMachine {
         outcome
     }
 
-    /// The target of a link, and nothing counted.
+    /// Returns the target of a link without counting a redirect.
     pub(crate) fn target(&self, code: &str) -> Option<String> {
         self.links.get(code).map(|link| link.url.clone())
     }
 
-    /// What was appended to a link's history.
+    /// Returns the values that were appended to a link's history.
     pub(crate) fn history(&self, code: &str) -> Vec<i64> {
         self.histories.get(code).cloned().unwrap_or_default()
     }
 
-    /// Says what it holds of these links: a target with its redirects, or a history.
+    /// Publishes the state of these links to `states`: either a target with its redirect count, or a history.
     pub(crate) fn publish<'c>(&self, codes: impl IntoIterator<Item = &'c str>, states: &StateLog) {
         for code in codes {
             let link = self.links.get(code).map(|link| describe_link(&link.url, link.redirects));
@@ -143,12 +145,12 @@ impl StateMachine {
         }
     }
 
-    /// Says the same of all.
+    /// Publishes the state of all links to `states`.
     pub(crate) fn publish_all(&self, states: &StateLog) {
         self.publish(self.links.keys().chain(self.histories.keys()).map(String::as_str), states);
     }
 
-    /// Of each session, the latest command that this state knows of.
+    /// Returns the name of each session and the number of its latest known command.
     pub(crate) fn latest_commands(&self) -> impl Iterator<Item = (String, (u64, u64))> {
         self.sessions.iter().map(|((node, incarnation), session)| {
             let latest = session.outcomes.last_key_value().map_or(0, |(number, _)| *number);
@@ -156,7 +158,7 @@ impl StateMachine {
         })
     }
 
-    /// How often a link was followed.
+    /// Returns the number of times that a link was followed.
     pub(crate) fn redirects(&self, code: &str) -> u64 {
         self.links.get(code).map_or(0, |link| link.redirects)
     }
@@ -211,7 +213,7 @@ impl StateMachine {
         }
     }
 
-    /// What a transaction changes.
+    /// Applies the writes of a transaction.
     pub(crate) fn write(&mut self, writes: &[Write]) {
         for write in writes {
             match write {

@@ -1,6 +1,7 @@
-//! The link shortener: one HTTP interface, many ways to keep the links.
+//! The link shortener, which has one HTTP API and many storage implementations.
 //!
-//! [`Links`] is what a variant implements; [`api`] turns it into HTTP; [`client`] asks for it over HTTP.
+//! Each variant implements [`Links`]. The [`api`] module serves a variant over HTTP, and [`client`] is the matching
+//! HTTP client.
 
 pub mod api;
 pub mod atomic_commit;
@@ -31,16 +32,17 @@ pub use crate::compat::in_shortener::*;
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
-/// Where a link leads.
+/// The destination of a link.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Target {
-    /// Its url.
+    /// The URL that the link redirects to.
     pub url: String,
-    /// The urls that lost to it and were kept, in order: a variant that resolves conflicts shows them.
+    /// The conflicting URLs that lost to `url` but were retained, in order. Only variants that resolve conflicts report
+    /// siblings.
     pub siblings: Vec<String>,
 }
 
-/// A target without siblings.
+/// Creates a target without siblings.
 impl From<String> for Target {
     fn from(url: String) -> Target {
         Target { url, siblings: Vec::new() }
@@ -50,7 +52,7 @@ impl From<String> for Target {
 /// A step of a transaction over links.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MicroOperation {
-    /// `["r", code, null]`: the link's target, or the list of what was appended to it.
+    /// `["r", code, null]`: reads the link's target, or the list of values that were appended to it.
     Read(String),
     /// `["w", code, url]`: sets the link's target.
     Write(String, String),
@@ -61,7 +63,7 @@ pub enum MicroOperation {
 }
 
 impl MicroOperation {
-    /// Reads the steps of a transaction from JSON; an `Err` says what is wrong.
+    /// Parses the steps of a transaction from JSON. Returns an error message if the input is malformed.
     pub fn parse(json: &str) -> Result<Vec<MicroOperation>, String> {
         let steps: Vec<(String, String, serde_json::Value)> =
             serde_json::from_str(json).map_err(|error| format!("not a list of micro-operations: {error}"))?;
@@ -78,38 +80,39 @@ impl MicroOperation {
     }
 }
 
-/// The answer to a transaction.
+/// The result of a transaction.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum TransactionResult {
-    /// It took effect as a whole; the micro-operations with their results.
+    /// The transaction committed. The value contains the micro-operations with their results.
     Yes(serde_json::Value),
-    /// It took no effect, for this reason.
+    /// The transaction aborted and had no effect. The value is the reason.
     Aborted(String),
 }
 
-/// A way to keep links: what a node does with a request that reached it. What a variant leaves out it does not offer.
+/// A link store, which handles the requests that reach a node. A variant implements only the operations that it
+/// supports.
 #[async_trait]
 #[expect(unused_variables, reason = "the default implementations ignore their arguments")]
 pub trait Links: Send + Sync + 'static {
-    /// Creates `code` → `url`; refused if the code has another target.
+    /// Creates a link from `code` to `url`. The write is rejected if the code already has a different target.
     async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable>;
 
-    /// The target of a link; counts a redirect.
+    /// Returns the target of a link and counts a redirect.
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable>;
 
-    /// The same from this node's own copy, and from nothing else.
+    /// Follows a link using only this node's cache.
     async fn follow_cached(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         Err(Unavailable::NotCached)
     }
 
-    /// The same from where the truth is, never from a copy.
+    /// Follows a link using the source of truth, bypassing any cache.
     async fn follow_fresh(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         self.follow(code).await
     }
 
-    /// The target of a link; counts nothing.
+    /// Returns the target of a link without counting a redirect.
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        // No target is empty: this is refused, and says what there is.
+        // A target is never empty, so this compare-and-set is always rejected and returns the current target.
         match self.compare_and_set(code, "", "").await {
             Ok(WriteResult::Refused(current)) => Ok(current.map(Target::from)),
             Ok(WriteResult::Absent | WriteResult::Done) => Ok(None),
@@ -118,47 +121,47 @@ pub trait Links: Send + Sync + 'static {
         }
     }
 
-    /// Creates `alias` → `url`; refused if the alias exists, whatever its target.
+    /// Creates a link from `alias` to `url`. The write is rejected if the alias exists, regardless of its target.
     async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
         unsupported("claiming an alias")
     }
 
-    /// Re-targets a link that exists.
+    /// Changes the target of an existing link.
     async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
         unsupported("re-targeting a link")
     }
 
-    /// Re-targets a link whose target is `old`.
+    /// Changes a link's target to `new` if the current target is `old`.
     async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<WriteResult, Unavailable> {
         unsupported("If-Match")
     }
 
-    /// How often a link was followed.
+    /// Returns the number of times that a link was followed.
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
         unsupported("counting redirects")
     }
 
-    /// Deletes a link that exists.
+    /// Deletes an existing link.
     async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
         unsupported("deleting a link")
     }
 
-    /// Runs micro-operations as one.
+    /// Runs micro-operations as one transaction.
     async fn transact(&self, steps: Vec<MicroOperation>) -> Result<TransactionResult, Unavailable> {
         unsupported("a transaction")
     }
 
-    /// Takes a lock.
+    /// Tries to acquire a lock.
     async fn lock(&self, name: &str) -> Result<Lock, Unavailable> {
         unsupported("a lock")
     }
 
-    /// Gives a lock back; with a token only if that is its holder's.
+    /// Releases a lock. If `token` is given, the lock is released only if the token belongs to the current holder.
     async fn unlock(&self, name: &str, token: Option<u64>) -> Result<WriteResult, Unavailable> {
         unsupported("a lock")
     }
 
-    /// Re-targets a link that exists, unless a write with a newer token did before.
+    /// Changes the target of an existing link, unless an earlier write used a newer fencing token.
     async fn retarget_fenced(&self, code: &str, token: u64, url: &str) -> Result<FencedWriteResult, Unavailable> {
         unsupported("a fencing token")
     }
@@ -168,7 +171,7 @@ fn unsupported<T>(feature: &'static str) -> Result<T, Unavailable> {
     Err(Unavailable::NotOffered(feature))
 }
 
-/// A target with its redirects, as a reader of the run sees them.
+/// Describes a target and its redirect count for run reports.
 fn describe_link(url: &str, redirects: u64) -> String {
     if redirects == 0 { url.to_owned() } else { format!("{url}, followed {redirects} times") }
 }

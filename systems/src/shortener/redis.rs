@@ -1,8 +1,8 @@
-//! `redis`: a single source of truth. Every node talks to one Redis, and keeps nothing itself.
+//! The `redis` system. All nodes are stateless and use one Redis server as the single source of truth.
 //!
-//! Redis executes one command at a time, so every single command is atomic; what takes more than one (compare-and-set,
-//! transactions) is optimistic: WATCH, read, then MULTI … EXEC, which Redis refuses if a watched key was written since.
-//! Source: the Redis documentation, "Transactions".
+//! Redis executes one command at a time, so each command is atomic. Operations that need several commands
+//! (compare-and-set and transactions) use optimistic concurrency control: WATCH, read, then MULTI … EXEC. Redis aborts
+//! the EXEC if a watched key has changed. Source: the Redis documentation, "Transactions".
 
 pub mod weakened;
 
@@ -21,7 +21,7 @@ use crate::node::{Node, NodeFuture};
 use crate::system::description::SystemDescription;
 use crate::system::{Claim, Fsync, Level, Offer, System};
 
-/// Tolerated by a Redis whose every reply is durable: the minimum, and disks that do not do what they are asked to.
+/// The nemeses that Redis tolerates when it syncs before every reply: the minimum set plus disk faults.
 const TOLERATED_NEMESES: &[&str] = &[
     "none",
     "partition",
@@ -41,7 +41,7 @@ const TOLERATED_NEMESES: &[&str] = &[
     "failed-sync",
 ];
 
-/// The system: linearizable, available only where Redis is reached.
+/// The link shortener on a single Redis server. It is linearizable, and available only on nodes that can reach Redis.
 pub const REDIS: System = System {
     name: "redis",
     about: "link shortener on a single Redis server (appendfsync always)",
@@ -60,31 +60,31 @@ pub const REDIS: System = System {
     start: |node| start(node, CORRECT_RULES),
 };
 
-/// The rules that a variant can leave out.
+/// The rules that a buggy variant can disable.
 #[derive(Clone, Copy, Debug)]
 struct Rules {
-    /// Every read asks Redis.
+    /// Whether every read goes to Redis.
     always_read_redis: bool,
-    /// What may have been sent is never sent again.
+    /// Whether a command that may have been sent is never retried.
     send_once: bool,
-    /// A compare-and-set watches the link between its read and its write.
+    /// Whether a compare-and-set uses WATCH between its read and its write.
     use_watch: bool,
 }
 
 const CORRECT_RULES: Rules = Rules { always_read_redis: true, send_once: true, use_watch: true };
 
-/// What a node remembers that does not always ask.
+/// The link cache of a node that does not always read from Redis.
 type Cache = Arc<Mutex<BTreeMap<String, String>>>;
 
-/// How long a node waits for Redis; shorter than a client waits for a node.
+/// The timeout for a call to Redis. It is shorter than the client's timeout.
 const REDIS_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// How often a compare-and-set starts over when others write between its read and its write.
+/// The maximum number of compare-and-set attempts when concurrent writes interfere.
 const MAX_CAS_ATTEMPTS: usize = 8;
 
 fn start(node: Node, rules: Rules) -> NodeFuture {
     Box::pin(async move {
-        // Who means to ask twice waits half as long.
+        // A variant that retries halves the timeout, so that both attempts fit in the same time.
         let timeout = if rules.send_once { REDIS_TIMEOUT } else { REDIS_TIMEOUT / 2 };
         // Deliberate bug in `redis-stale-cache`.
         let cache = (!rules.always_read_redis).then(Cache::default);
@@ -93,7 +93,7 @@ fn start(node: Node, rules: Rules) -> NodeFuture {
     })
 }
 
-/// Links that are kept in Redis.
+/// A link store that is backed by Redis.
 pub(crate) struct RedisLinks {
     pool: Pool,
     cache: Option<Cache>,
@@ -108,7 +108,7 @@ fn redirects_key(code: &str) -> String {
     format!("redirects:{code}")
 }
 
-/// The newest token that the link was written with.
+/// Returns the key that stores the newest fencing token that the link was written with.
 fn token_key(code: &str) -> String {
     format!("token:{code}")
 }
@@ -137,7 +137,7 @@ impl RedisLinks {
         Ok(reply)
     }
 
-    /// Creates a link that does not exist; returns the target of one that does.
+    /// Creates the link if it does not exist. Otherwise returns its current target.
     async fn set_if_absent(&self, code: &str, url: &str) -> Result<Option<String>, Unavailable> {
         self.run(cmd("SET").arg(link_key(code)).arg(url).arg("NX").arg("GET")).await
     }
@@ -226,7 +226,8 @@ impl Links for RedisLinks {
         Ok(committed)
     }
 
-    /// The lock is watched while a token is drawn: who got an older token than another's acquisition can't come after it.
+    /// Watches the lock while generating the token. A client with an older token therefore cannot acquire the lock
+    /// after a client with a newer token.
     async fn lock(&self, name: &str) -> Result<Lock, Unavailable> {
         let key = lock_key(name);
         let mut lease = self.pool.lease().await?;
@@ -255,7 +256,7 @@ impl Links for RedisLinks {
         }
         let deleted: Option<()> = lease.run_pipeline(pipe().atomic().del(&key).ignore()).await?;
         lease.release();
-        // No lock is taken twice with one token: who deleted it in between gave it back for this holder.
+        // A token is never reused, so a concurrent deletion has already released the lock for this holder.
         Ok(if deleted.is_some() { WriteResult::Done } else { WriteResult::Refused(None) })
     }
 
@@ -286,14 +287,14 @@ impl Links for RedisLinks {
     }
 }
 
-/// Forgets what was watched and gives the connection back.
+/// Clears the watched keys and returns the connection to the pool.
 async fn unwatch(mut lease: Lease<'_>) -> Result<(), Unavailable> {
     fail_without_effect(lease.run::<()>(&cmd("UNWATCH")).await)?;
     lease.release();
     Ok(())
 }
 
-/// Watches `keys`, then reads: neither has an effect, whatever becomes of it.
+/// Watches `keys` and then runs `read`. Neither command writes, so a failure is reported as having no effect.
 async fn watch_and_read<T: ::redis::FromRedisValue>(
     lease: &mut Lease<'_>,
     keys: &[&String],
@@ -303,7 +304,8 @@ async fn watch_and_read<T: ::redis::FromRedisValue>(
     fail_without_effect(lease.run(read).await)
 }
 
-/// Watches every link that the steps name, works out the results, then writes; Redis refuses if anybody wrote in between.
+/// Runs a transaction optimistically. Watches every link in `steps`, computes the results, and then writes. Redis
+/// aborts the transaction if another client wrote one of the links in the meantime.
 async fn run_optimistic_transaction(
     lease: &mut Lease<'_>,
     steps: Vec<MicroOperation>,
@@ -330,7 +332,7 @@ async fn run_optimistic_transaction(
             Write::Appended(code, value) => pipeline.rpush(history_key(&code), value).ignore(),
         };
     }
-    // An empty EXEC still tells whether what was read is one state of the store.
+    // Run EXEC even if there are no writes, because it verifies that the reads saw a consistent snapshot.
     let exec_reply: Option<()> = lease.run_pipeline(pipeline.cmd("PING").ignore()).await?;
     Ok(match exec_reply {
         Some(()) => TransactionResult::Yes(results),

@@ -1,9 +1,9 @@
-//! Connections from a node to its Redis: each used by one request at a time, so that WATCH means what it says, and never
-//! used again after any failure. Nothing is ever sent twice.
+//! A node's pool of Redis connections. Each connection serves one request at a time, because WATCH applies to the whole
+//! connection. A connection is discarded after any failure, and commands are never retried.
 //!
-//! A connection that lost a segment is dead for ever, and does not say so. What was only held up on the way still arrives, after
-//! newer writes, so that a command that is sent again can undo them. The crate's own `ConnectionManager` and sentinel client bring
-//! the real clock or real randomness into a run.
+//! A connection that has lost a segment is permanently dead but reports no error. A command that was only delayed can
+//! still arrive after newer writes, so a retried command could undo those writes. The `redis` crate's
+//! `ConnectionManager` and sentinel client are not used, because they depend on the real clock or real randomness.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -15,7 +15,7 @@ use super::Unavailable;
 use crate::net::Net;
 use crate::node::{REDIS, REDIS_PORT, spawn};
 
-/// A node's connections to Redis.
+/// A node's pool of Redis connections.
 #[derive(Clone)]
 pub(crate) struct Pool {
     net: Net,
@@ -23,7 +23,7 @@ pub(crate) struct Pool {
     timeout: Duration,
 }
 
-/// A connection that is one request's own; only [`Lease::release`] gives it back.
+/// A connection that one request uses exclusively. It returns to the pool only through [`Lease::release`].
 pub(crate) struct Lease<'p> {
     pool: &'p Pool,
     connection: MultiplexedConnection,
@@ -34,7 +34,7 @@ impl Pool {
         Pool { net, idle: Arc::default(), timeout }
     }
 
-    /// A connection; an `Err` says that nothing was sent.
+    /// Takes an idle connection or opens a new connection. An error means that nothing was sent.
     pub(crate) async fn lease(&self) -> Result<Lease<'_>, Unavailable> {
         let idle = self.idle.lock().expect("the mutex is not poisoned").pop();
         let connection = match idle {
@@ -61,24 +61,25 @@ impl Pool {
 }
 
 impl Lease<'_> {
-    /// Runs one command; an `Err` says what is known of its effect.
+    /// Runs one command. An error indicates whether the command may have taken effect.
     pub(crate) async fn run<T: FromRedisValue>(&mut self, command: &Cmd) -> Result<T, Unavailable> {
         command.query_async(&mut self.connection).await.map_err(|error| classify_error(&error))
     }
 
-    /// Runs commands as one transaction. Redis does not undo the others when one of them fails, so that a refusal says nothing
-    /// of their effect.
+    /// Runs commands as one transaction. Redis does not roll back the other commands when one command fails, so every
+    /// error means that the outcome is unknown.
     pub(crate) async fn run_pipeline<T: FromRedisValue>(&mut self, commands: &Pipeline) -> Result<T, Unavailable> {
         commands.query_async(&mut self.connection).await.map_err(|error| as_unknown_outcome(classify_error(&error)))
     }
 
-    /// Gives the connection back for another request: call it only when every reply has come.
+    /// Returns the connection to the pool. Call this only after all replies have arrived.
     pub(crate) fn release(self) {
         self.pool.idle.lock().expect("the mutex is not poisoned").push(self.connection);
     }
 }
 
-/// A command that got a reply is not lost; anything else may have been sent.
+/// Classifies a Redis error. An error reply means that the command had no effect. After any other error, the command
+/// may have been executed.
 fn classify_error(error: &RedisError) -> Unavailable {
     match error.code() {
         Some(code) => Unavailable::NoEffect(format!("Redis refused: {code} {}", error.detail().unwrap_or_default())),
@@ -86,7 +87,7 @@ fn classify_error(error: &RedisError) -> Unavailable {
     }
 }
 
-/// The failure of a part of something whose other parts may have an effect.
+/// Marks an error as an unknown outcome. Use this when other parts of the same operation may have taken effect.
 pub(crate) fn as_unknown_outcome(error: Unavailable) -> Unavailable {
     match error {
         Unavailable::NoEffect(reason) => Unavailable::MayTakeEffect(reason),
@@ -94,7 +95,8 @@ pub(crate) fn as_unknown_outcome(error: Unavailable) -> Unavailable {
     }
 }
 
-/// The failure of a command without any effect.
+/// Marks any error in `reply` as having no effect. Use this for commands whose effect is invisible to clients, such as
+/// reads.
 pub(crate) fn fail_without_effect<T>(reply: Result<T, Unavailable>) -> Result<T, Unavailable> {
     reply.map_err(|error| match error {
         Unavailable::MayTakeEffect(reason) => Unavailable::NoEffect(reason),

@@ -1,10 +1,11 @@
-//! A node's session with a replicated state: every command has a number of its own, so that a second copy is known again, and
-//! says below which number nobody waits any more, so that old outcomes can be forgotten (Ongaro 2014, section 6.3).
+//! A node's session with a replicated state machine (Ongaro 2014, section 6.3). Each command has a unique sequence
+//! number, so that duplicates can be detected. Each command also carries the lowest number that is still pending, so
+//! that older outcomes can be discarded.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
-/// The numbers of one session; clones give out the same ones.
+/// Allocates the sequence numbers of one session. Clones share the same sequence.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SequenceNumbers(Arc<Mutex<SessionState>>);
 
@@ -14,7 +15,7 @@ struct SessionState {
     last_number: u64,
 }
 
-/// A command that somebody waits for, until this is dropped.
+/// A guard that marks a command as pending until the guard is dropped.
 #[derive(Debug)]
 pub(crate) struct PendingCommand {
     numbers: SequenceNumbers,
@@ -22,7 +23,7 @@ pub(crate) struct PendingCommand {
 }
 
 impl SequenceNumbers {
-    /// A number of its own for a command, and the lowest that somebody waits for.
+    /// Allocates a sequence number for a new command. Also returns the lowest number that is still pending.
     pub(crate) fn next(&self) -> (PendingCommand, u64) {
         let mut state = self.0.lock().expect("the mutex is not poisoned");
         state.last_number += 1;

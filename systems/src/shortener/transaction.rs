@@ -1,5 +1,5 @@
-//! Transactions over links: what their steps give and write, worked out on what was read before any of them. The same for
-//! every variant that offers them, however it makes the reads and the writes one.
+//! Evaluates transactions over links. The results and writes are computed from values that were read before the first
+//! step. All variants with transactions share this code, regardless of how they make the reads and writes atomic.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,42 +8,42 @@ use serde_json::{Value, json};
 
 use super::MicroOperation;
 
-/// What a transaction has read, with its own writes applied.
+/// The values that a transaction has read, with its own writes applied.
 #[derive(Debug, Default)]
 pub(crate) struct TransactionView {
     links: BTreeMap<String, LinkState>,
     writes: Vec<Write>,
 }
 
-/// A link as a transaction sees it.
+/// The state of a link within a transaction.
 #[derive(Debug, Default)]
 struct LinkState {
     target: Option<String>,
     history: Vec<i64>,
 }
 
-/// What a transaction changes.
+/// A change that a transaction makes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Write {
-    /// This link has this target from now on.
+    /// Sets the link's target.
     Target(String, String),
-    /// The link's history has one number more.
+    /// Appends a number to the link's history.
     Appended(String, i64),
 }
 
-/// The links that `steps` name, each once.
+/// Returns the codes of all links that `steps` access.
 pub(crate) fn accessed_codes(steps: &[MicroOperation]) -> BTreeSet<&str> {
     steps.iter().flat_map(MicroOperation::codes).collect()
 }
 
-/// The links that `steps` write.
+/// Returns the codes of the links that `steps` write.
 pub(crate) fn written_codes(steps: &[MicroOperation]) -> BTreeSet<&str> {
     let write_steps = steps.iter().filter(|step| !matches!(step, MicroOperation::Read(_)));
     write_steps.flat_map(MicroOperation::codes).collect()
 }
 
 impl Write {
-    /// The link that it changes.
+    /// Returns the code of the link that this write changes.
     pub(crate) fn code(&self) -> &str {
         match self {
             Write::Target(code, _) | Write::Appended(code, _) => code,
@@ -61,13 +61,13 @@ impl MicroOperation {
 }
 
 impl TransactionView {
-    /// Notes what was read of a link.
+    /// Records the values that were read for a link.
     pub(crate) fn record_read(&mut self, code: &str, target: Option<String>, history: Vec<i64>) {
         self.links.insert(code.to_owned(), LinkState { target, history });
     }
 
-    /// Every step with its result, and what is to be written if all of it still is as it was read; an `Err` says why the
-    /// transaction can't be done.
+    /// Runs the steps. Returns each step with its result, and the writes to apply if the values that were read are
+    /// still current. Returns the abort reason as an error if a step cannot run.
     pub(crate) fn run(mut self, steps: Vec<MicroOperation>) -> Result<(Value, Vec<Write>), String> {
         let results: Result<Vec<Value>, String> = steps.into_iter().map(|step| self.apply(step)).collect();
         Ok((results?.into(), self.writes))

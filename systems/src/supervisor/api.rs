@@ -1,5 +1,9 @@
-//! The HTTP interface: `PUT /children/{child}` starts a child, `POST` and `GET /children/{child}/jobs` have it do a job and ask what it has
-//! done, and `GET /children/{child}/nodes` says where it runs.
+//! The supervisor's HTTP API.
+//!
+//! - `PUT /children/{child}` starts a child.
+//! - `POST /children/{child}/jobs` submits a job to a child.
+//! - `GET /children/{child}/jobs` lists the jobs that a child has completed.
+//! - `GET /children/{child}/nodes` lists the nodes that run a child.
 
 use std::sync::Arc;
 
@@ -14,7 +18,7 @@ use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::net::call::{CallError, Unavailable};
 use crate::net::json;
 
-/// The routes of a node.
+/// Builds a node's HTTP router.
 pub(super) fn router(supervisor: Supervisor) -> Router {
     Router::new()
         .route("/children/{child}", put(start))
@@ -24,7 +28,7 @@ pub(super) fn router(supervisor: Supervisor) -> Router {
         .with_state(supervisor)
 }
 
-/// Starts the child where it belongs, or finds it started.
+/// Starts the child on its assigned node, unless it is already running.
 async fn start(State(supervisor): State<Supervisor>, Path(child): Path<String>) -> Response {
     let view = supervisor.view();
     let node = view.locate(&child).unwrap_or_else(|| view.assigned_node(&child));
@@ -42,14 +46,14 @@ async fn list_completed_jobs(State(supervisor): State<Supervisor>, Path(child): 
     to_response(supervisor.forward_to_child(&child, Request::Done(child.clone())).await)
 }
 
-/// All nodes that say that they run the child, as far as this one hears them.
+/// Lists the reachable nodes that report running the child.
 async fn list_nodes(State(supervisor): State<Supervisor>, Path(child): Path<String>) -> Response {
     let view = supervisor.view();
     json::response(&view.nodes_running(&child))
 }
 
 impl Supervisor {
-    /// Passes a request on to the child, wherever it runs.
+    /// Forwards a request to a node that runs the child.
     async fn forward_to_child(&self, child: &str, request: Request) -> Result<Reply, Unavailable> {
         match self.view().locate(child) {
             Some(node) => self.forward(node, request).await,

@@ -1,7 +1,8 @@
-//! The children that a node knows of: what each has done, whether it runs here, and what the disk keeps of that.
+//! The children that a node knows about: their completed jobs, whether they run on this node, and their persistence.
 //!
-//! What a child has done is a set that only grows, so that two of them can be merged in any order, and more than once. A child that does
-//! not run here is a copy: this node was the next in line for it, or has handed it over.
+//! A child's completed jobs form a grow-only set, so states can be merged in any order and more than once. A child that
+//! does not run on this node is a backup. Either this node was next in line for the child, or it has handed the child
+//! off.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -11,36 +12,39 @@ use serde::{Deserialize, Serialize};
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
 
-/// The jobs that a child has done, by their numbers.
+/// The IDs of the jobs that a child has completed.
 pub(super) type Jobs = BTreeSet<u64>;
 
-/// A child, as a node knows it.
+/// A node's record of a child.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Child {
     pub(super) saved: PersistentChild,
-    /// How often it was handed to this node: whoever took it in between has promised to run it.
+    /// The number of times that the child was handed off to this node. Each handoff commits this node to running the
+    /// child, so a change cancels an outgoing handoff.
     takeover_count: u64,
-    /// Who has a copy of all that it has done.
+    /// The node that has an up-to-date backup of the child's jobs.
     pub(super) backup_node: Option<Arc<str>>,
 }
 
-/// What the disk keeps of a child.
+/// The persistent state of a child.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct PersistentChild {
+    /// The jobs that the child has completed.
     pub(super) done: Jobs,
+    /// Whether the child runs on this node.
     pub(super) runs: bool,
 }
 
-/// How a child takes the state that is handed to it.
+/// How a child combines its state with the state from a handoff.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum MergeStrategy {
-    /// It has done what either of the two has.
+    /// Takes the union of both sets of jobs.
     Merge,
-    /// It forgets its own.
+    /// Discards the local jobs.
     Replace,
 }
 
-/// All children of a node; clones are the same.
+/// All children that a node knows about. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Children {
     state: Arc<Mutex<BTreeMap<String, Child>>>,
@@ -48,7 +52,7 @@ pub(super) struct Children {
 }
 
 impl Children {
-    /// Begins with what the disk kept; what ran here runs again if the node `resume_children`.
+    /// Loads the children from disk. Children that were running on this node run again if `resume_children` is set.
     pub(super) fn open(disk: &Disk, resume_children: bool) -> Result<Children, JournalError> {
         let (journal, records) = Journal::open(disk, "children")?;
         let latest: BTreeMap<String, PersistentChild> = records.into_iter().collect();
@@ -60,24 +64,24 @@ impl Children {
         Ok(Children { state: Arc::new(Mutex::new(children.collect())), journal })
     }
 
-    /// All that are known, and those of them that run here.
+    /// Returns the names of all known children and the names of the children that run on this node.
     pub(super) fn names(&self) -> (BTreeSet<String>, BTreeSet<String>) {
         let state = self.state();
         let running = state.iter().filter(|(_, child)| child.saved.runs).map(|(name, _)| name.clone()).collect();
         (state.keys().cloned().collect(), running)
     }
 
-    /// The child, whether it runs here or not.
+    /// Returns the record for a child, whether or not it runs on this node.
     pub(super) fn get(&self, name: &str) -> Child {
         self.state().get(name).cloned().unwrap_or_default()
     }
 
-    /// Starts a child with what is known of it here.
+    /// Starts a child from the state that this node has.
     pub(super) fn start(&self, name: &str) -> Result<(), DiskError> {
         self.update(name, |child| child.saved.runs = true)
     }
 
-    /// Has a child do a job; `false` if it does not run here.
+    /// Runs a job on a child. Returns `false` if the child does not run on this node.
     pub(super) fn run_job(&self, name: &str, job: u64) -> Result<bool, DiskError> {
         self.update(name, |child| {
             if child.saved.runs {
@@ -87,12 +91,12 @@ impl Children {
         })
     }
 
-    /// Takes note of what a child has done elsewhere, where it runs.
+    /// Merges the jobs that a child completed on another node into the local backup.
     pub(super) fn merge_backup(&self, name: &str, jobs: &Jobs) -> Result<(), DiskError> {
         self.update(name, |child| child.saved.done.extend(jobs))
     }
 
-    /// Runs a child from now on that another node hands over, with what it has done there.
+    /// Takes over a child that another node hands off, together with its completed jobs.
     pub(super) fn take_over(&self, name: &str, jobs: Jobs, merge_strategy: MergeStrategy) -> Result<(), DiskError> {
         self.update(name, |child| {
             match merge_strategy {
@@ -104,7 +108,8 @@ impl Children {
         })
     }
 
-    /// Ends a child if nothing has happened to it since it was as `snapshot`; its state stays as a copy.
+    /// Stops a child if it has not changed since the snapshot `snapshot`, and returns whether it was stopped. Its state
+    /// is kept as a backup.
     pub(super) fn stop_if_unchanged(&self, name: &str, snapshot: &Child) -> Result<bool, DiskError> {
         self.update(name, |child| {
             let is_unchanged =
@@ -114,7 +119,7 @@ impl Children {
         })
     }
 
-    /// Takes note that a node has a copy of this state; of an older one it is none.
+    /// Records that the node `backup_node` has a backup of `jobs`. Does nothing if the child's jobs have changed since.
     pub(super) fn mark_backed_up(&self, name: &str, jobs: &Jobs, backup_node: Arc<str>) {
         if let Some(child) = self.state().get_mut(name).filter(|child| child.saved.done == *jobs) {
             child.backup_node = Some(backup_node);
@@ -149,7 +154,7 @@ mod tests {
     use super::{Children, Jobs, MergeStrategy};
     use crate::node::disk::SimulatedDisk;
 
-    /// A child `c` that runs here and has done job 1.
+    /// Returns a store with a running child `c` that has completed job 1.
     fn with_running_child(disk: &SimulatedDisk) -> Children {
         let children = Children::open(&disk.disk(), true).unwrap();
         children.start("c").unwrap();

@@ -1,4 +1,4 @@
-//! How children start, work, move and meet: each node's part.
+//! A node's logic for starting children, running their jobs, handing them off and merging duplicates.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,14 +14,15 @@ use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::node::disk::DiskError;
 use crate::node::spawn;
 
-/// How long a node that was just started waits for the others before it starts what it sees nowhere.
+/// How long a newly started node waits to hear from its peers before it starts children that appear to run nowhere.
 const STARTUP_SYNC_DELAY: Duration = Duration::from_secs(1);
 
-/// How long it waits before it looks again for what is left to do.
+/// The maximum interval between checks for pending work.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 impl Supervisor {
-    /// Does for every child what the view of this node asks for, whenever that changes, and again if it did not work out.
+    /// Starts, hands off or backs up each child as this node's view requires. Runs whenever the view changes, and
+    /// periodically to retry failed actions.
     pub(super) async fn supervise(self) {
         let (start_time, mut changes) = (Instant::now(), self.roster.subscribe());
         let mut last_seen: BTreeMap<String, Arc<str>> = BTreeMap::new();
@@ -49,7 +50,7 @@ impl Supervisor {
         }
     }
 
-    /// Starts a child that runs nowhere any more, with the copy that this node has.
+    /// Restarts a child that no longer runs anywhere, using this node's backup.
     async fn restart_child(&self, child: &str, last_node: Option<&Arc<str>>) {
         let reason = last_node.map_or_else(String::new, |node| format!(" because its node {node} is down"));
         tracing::info!("starts {child}{reason}");
@@ -62,7 +63,7 @@ impl Supervisor {
         self.disabled_rule != Some(Rule::StopDuplicates) || !view.nodes_running(child).contains(&home)
     }
 
-    /// Does something for a child, unless something is being done for it.
+    /// Spawns a task for a child, unless a task for that child is already running.
     fn spawn_for_child(&self, child: &str, task: impl Future<Output = ()> + 'static) {
         let (in_progress, child) = (self.in_progress.clone(), child.to_owned());
         if in_progress.lock().expect("the mutex is not poisoned").insert(child.clone()) {
@@ -73,7 +74,8 @@ impl Supervisor {
         }
     }
 
-    /// Gives a child to the node that is to run it, and ends it here, unless it went on in the meantime: then it is not over.
+    /// Hands a child off to its assigned node and stops the local instance. If the child changed in the meantime, it
+    /// keeps running and the handoff is retried.
     async fn hand_off(self, child: String, home: Arc<str>) {
         let snapshot = self.children.get(&child);
         // Deliberate bug in `supervisor-no-handoff`.
@@ -88,7 +90,8 @@ impl Supervisor {
         }
     }
 
-    /// Runs a child from now on that `from` hands over, durably: `from` forgets it.
+    /// Takes over a child that `from` hands off. The state must be durable, because `from` then stops running the
+    /// child.
     async fn take_over(&self, from: &str, child: &str, jobs: Jobs) {
         let was_running = self.children.get(child).saved.runs;
         // Deliberate bug in `supervisor-replaces`.
@@ -100,7 +103,7 @@ impl Supervisor {
         self.sync().await;
     }
 
-    /// Starts a child here, if it does not run anywhere.
+    /// Starts a child on this node, unless it is already running somewhere.
     async fn handle_start(&self, child: &str) -> Reply {
         if self.view().locate(child).is_none() {
             tracing::info!("starts {child}");
@@ -110,7 +113,7 @@ impl Supervisor {
         self.persist_and_back_up(child).await
     }
 
-    /// Has a child do a job that runs here.
+    /// Runs a job on a child that runs on this node.
     async fn handle_job(&self, child: &str, job: u64) -> Reply {
         if self.ok_or_fail_stop(self.children.run_job(child, job)).await {
             self.persist_and_back_up(child).await
@@ -119,20 +122,22 @@ impl Supervisor {
         }
     }
 
-    /// What a child has done that runs here: on the disk before it is told, since whoever hears of it relies on it.
+    /// Returns the completed jobs of a child that runs on this node. Syncs first, because the client relies on the
+    /// reply.
     async fn handle_list_jobs(&self, child: &str) -> Reply {
         let saved = self.children.get(child).saved;
         self.sync().await;
         if saved.runs { Reply::Jobs(saved.done) } else { Reply::NotHere }
     }
 
-    /// Has what a child has done on this disk, and at the node that runs it next.
+    /// Makes a child's jobs durable on this node and on its backup node.
     async fn persist_and_back_up(&self, child: &str) -> Reply {
         let ((), is_copied) = futures::join!(self.sync(), self.back_up(child));
         if is_copied { Reply::Ok } else { Reply::NotCopied }
     }
 
-    /// Sends what a child has done to the node that runs it next; `false` if it does not say that its disk has it.
+    /// Sends a child's jobs to the node that is next in line for it. Returns `false` if that node does not confirm a
+    /// durable write.
     async fn back_up(&self, child: &str) -> bool {
         let Some(backup_node) = self.view().backup_node(child).cloned() else { return true };
         let jobs = self.children.get(child).saved.done;
@@ -146,13 +151,13 @@ impl Supervisor {
         is_copied
     }
 
-    /// The same for a child whose next node is another than before.
+    /// Backs up a child whose backup is outdated, for example because the next node has changed.
     async fn refresh_backup(self, child: String) {
-        // If it did not work out it is still to be done.
+        // On failure, the supervision loop retries the backup.
         let _is_copied = self.back_up(&child).await;
     }
 
-    /// Answers another supervisor.
+    /// Handles a request from a supervisor.
     pub(super) async fn handle_request(&self, from: &str, request: Request) -> Reply {
         match request {
             Request::Start(child) => self.handle_start(&child).await,
@@ -170,7 +175,7 @@ impl Supervisor {
         }
     }
 
-    /// Tells everybody which children run here, if that is news.
+    /// Announces the children that run on this node, if the set has changed.
     pub(super) fn publish(&self) {
         let running = self.children.names().1;
         if self.roster.with_local(|announced| *announced != running) {
@@ -191,7 +196,7 @@ impl Supervisor {
         }
     }
 
-    /// What the disk gave: a node whose disk has failed ends.
+    /// Unwraps the result of a disk operation, and stops the node if the disk has failed.
     async fn ok_or_fail_stop<T>(&self, result: Result<T, DiskError>) -> T {
         self.fail_stop.unwrap_or_halt(result).await
     }

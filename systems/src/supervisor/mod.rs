@@ -1,32 +1,36 @@
-//! `supervisor`: named children that run somewhere in the cluster, each once; a dead node's children go on elsewhere.
+//! The `supervisor` system. Each named child process runs once somewhere in the cluster, and the children of a failed
+//! node restart on other nodes.
 //!
-//! It is what Swarm does for processes that are started by `Swarm.register_name/5`, and a student of Elixir will know the steps:
+//! The design follows the way that Elixir's Swarm library manages processes started with `Swarm.register_name/5`:
 //!
-//! | rule | from |
+//! | Rule | Origin |
 //! |---|---|
-//! | a child runs at the node that consistent hashing gives its name to, among those that answer | Swarm's tracker and its ring; Horde has one, too |
-//! | every node knows who runs which child, and passes a client's request on | Swarm's registry; `Horde.Registry` |
-//! | when another node should run a child it gets the child's state, and then the child here ends | Swarm: `:begin_handoff`, `:end_handoff`, `:die` |
-//! | when a cut has healed a child runs twice: one hands its state to the other, which merges it | Swarm: `:resolve_conflict` |
-//! | a node that was just started waits for the others before it starts a child that it sees nowhere | Swarm: `sync_nodes_timeout` |
+//! | Consistent hashing over the reachable nodes assigns each child to a node. | Swarm's tracker and its ring; Horde also has a ring |
+//! | Every node knows where each child runs and forwards client requests. | Swarm's registry; `Horde.Registry` |
+//! | When a child is reassigned, the new node receives its state and the old instance then stops. | Swarm: `:begin_handoff`, `:end_handoff`, `:die` |
+//! | When a healed partition leaves two instances, one hands off its state and the other merges it. | Swarm: `:resolve_conflict` |
+//! | A newly started node waits for its peers before it starts a child that appears to run nowhere. | Swarm: `sync_nodes_timeout` |
 //!
-//! Swarm starts a dead node's children anew, and Horde's guide on state hand-off says to save what they know where others find it, such as in
-//! a CRDT. So a child's state is one here (a set that only grows; Shapiro et al. 2011), and before work is acknowledged it is on the disk of
-//! the child's node and on that of the node that would run the child next. Swarm also ends a child whatever it did since it gave its state
-//! away. Here it ends only if that was nothing.
+//! Swarm restarts a failed node's children without their state. Horde's guide on state handoff recommends saving the
+//! state where other nodes can find it, such as in a CRDT. A child's state here is therefore a grow-only set (Shapiro
+//! et al. 2011). A job is acknowledged only after it is on disk on the child's node and on the node that is next in
+//! line.
 //!
-//! The rule that makes all of it safe: whoever takes a child over runs it from then on, and ends it only when another has taken it over. So
-//! what is acknowledged is always known to a child that runs, or will run again with its node.
+//! Swarm also stops a child even if it did more work after handing off its state. This implementation stops a child
+//! only if its state is unchanged.
 //!
-//! | part | what it is |
+//! Safety rests on one invariant: a node that takes over a child keeps running it until another node has taken it over.
+//! Every acknowledged job is therefore known to a child that is running or will resume when its node restarts.
+//!
+//! | Module | Purpose |
 //! |---|---|
-//! | `placement` | where a child belongs, and what a node has to do for it |
-//! | `children` | what the children of a node have done, and what its disk keeps |
-//! | `handoff` | how children start, move and meet |
-//! | [`api`], [`client`] | the HTTP interface, and the client for it |
-//! | [`weakened`] | variants that leave a rule out |
+//! | `placement` | Assigns children to nodes and determines each node's action |
+//! | `children` | The state of a node's children and its persistence |
+//! | `handoff` | Starts, moves and merges children |
+//! | [`api`], [`client`] | The HTTP API and its client |
+//! | [`weakened`] | Buggy variants |
 //!
-//! Sources: Swarm 3.4 (`Swarm.Tracker`) and Horde 0.9 (its guides on eventual consistency and on state hand-off).
+//! Sources: Swarm 3.4 (`Swarm.Tracker`) and Horde 0.9 (its guides on eventual consistency and on state handoff).
 
 #[doc(hidden)]
 pub mod api;
@@ -58,7 +62,8 @@ use children::{Children, Jobs};
 use placement::{ClusterView, RingCache};
 use weakened::Rule;
 
-/// The system: soon after a death every child runs, soon after a heal each runs once, and no acknowledged work is lost.
+/// The distributed supervisor. Every child runs again soon after a node fails, and runs only once soon after a
+/// partition heals. No acknowledged job is lost.
 pub const SUPERVISOR: System = System {
     name: "supervisor",
     about: "distributed supervisor: a hash ring places named child processes, which move with their state",
@@ -80,36 +85,36 @@ pub const SUPERVISOR: System = System {
     start: |node| start(node, None),
 };
 
-/// The names of the children that a node runs: what it tells all others of itself.
+/// The names of the children that a node runs. Each node announces this set to its peers.
 type RunningChildren = BTreeSet<String>;
 
-/// What a supervisor asks another.
+/// A request from one supervisor to another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Request {
-    /// Start this child, which belongs to you.
+    /// Starts this child, which is assigned to the receiver.
     Start(String),
-    /// Have your child do this job.
+    /// Runs this job on the receiver's child.
     Work(String, u64),
-    /// What has your child done?
+    /// Requests the completed jobs of the receiver's child.
     Done(String),
-    /// You would run this child if I died: it has done this.
+    /// Backs up the child's jobs on the receiver, which would run the child if the sender failed.
     Copy(String, Jobs),
-    /// Run this child from now on. Here it has done this.
+    /// Hands the child off to the receiver, together with the jobs that it completed on the sender.
     TakeOver(String, Jobs),
 }
 
-/// What the other answers.
+/// A supervisor's reply.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Reply {
     Ok,
     Jobs(Jobs),
-    /// The child does not run here, and nothing was done.
+    /// The child does not run on the replying node, so the request had no effect.
     NotHere,
-    /// It was done here, but the next node has no copy yet.
+    /// The request took effect on the replying node, but the backup node has not confirmed it.
     NotCopied,
 }
 
-/// What comes in on the port for peers: the roster's messages, or a supervisor's.
+/// A request on the peer port, for either the roster or the supervisor.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(untagged)]
 enum PeerRequest {
@@ -117,7 +122,7 @@ enum PeerRequest {
     Supervisor(Request),
 }
 
-/// What goes out in return.
+/// The reply to an [`PeerRequest`] message.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(untagged)]
 enum PeerReply {
@@ -125,32 +130,32 @@ enum PeerReply {
     Supervisor(Reply),
 }
 
-/// A node; clones are the same.
+/// A node's supervisor. Clones share the same state.
 #[derive(Clone, Debug)]
 struct Supervisor {
     node_id: Arc<str>,
     roster: Roster<RunningChildren>,
     ring: RingCache,
     children: Children,
-    /// Children that are being handed over or copied.
+    /// The children that have a handoff or backup in progress.
     in_progress: Arc<Mutex<BTreeSet<String>>>,
     peers: Peers<Request, Reply>,
     fail_stop: FailStop,
     monitor: InvariantMonitor,
-    /// The rule that this variant leaves out.
+    /// The rule that this variant disables.
     disabled_rule: Option<Rule>,
 }
 
-/// What others rely on that a node's disk has, as the monitor names it.
+/// The invariant monitor's label for jobs that other nodes rely on being durable.
 const JOB_LABEL: &str = "completed job";
 
-/// The name of a job among those of all children.
+/// Returns a name for a job that is unique across all children.
 fn job_key(child: &str, job: u64) -> String {
     format!("{child}/{job}")
 }
 
 impl Supervisor {
-    /// The cluster as this node sees it now.
+    /// Returns this node's current view of the cluster.
     fn view(&self) -> ClusterView {
         let mut running: BTreeMap<Arc<str>, RunningChildren> = self.roster.visible_peer_states().into_iter().collect();
         running.insert(self.node_id.clone(), self.children.names().1);

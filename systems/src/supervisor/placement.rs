@@ -1,56 +1,57 @@
-//! Where a child belongs and who runs it, as one node sees the cluster: consistent hashing decides, over the nodes that answer.
+//! Child placement, based on one node's view of the cluster. Consistent hashing over the reachable nodes assigns each
+//! child to a node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 use crate::hash_ring::Ring;
 
-/// The cluster as one node sees it.
+/// One node's view of the cluster.
 #[derive(Clone, Debug)]
 pub(super) struct ClusterView {
     node_id: Arc<str>,
-    /// Every node that answers, this one among them, with the children that it runs.
+    /// The children that each reachable node runs, including this node.
     running: BTreeMap<Arc<str>, BTreeSet<String>>,
     ring: Arc<Ring>,
 }
 
-/// What a node has to do for a child.
+/// The action that a node must take for a child.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Action {
-    /// It belongs here, and nobody runs it.
+    /// The child is assigned to this node and is not running anywhere.
     Start,
-    /// It runs here, and belongs there.
+    /// The child runs on this node but is assigned to the given node.
     HandOff(Arc<str>),
-    /// It runs here, where it belongs: this node, if there is another, runs it next and is to have a copy.
+    /// The child runs on this node and is assigned to it. The given node, if any, is next in line and needs a backup.
     Run(Option<Arc<str>>),
-    /// It is another's.
+    /// Another node is responsible for the child.
     None,
 }
 
 impl ClusterView {
-    /// Who is to run the child.
+    /// Returns the node that the child is assigned to.
     pub(super) fn assigned_node(&self, child: &str) -> &Arc<str> {
         self.ring.owner(child)
     }
 
-    /// Who is to run it if this node dies.
+    /// Returns the node that would run the child if this node failed.
     pub(super) fn backup_node(&self, child: &str) -> Option<&Arc<str>> {
         self.ring.next_owner(child, &self.node_id)
     }
 
-    /// All nodes that say that they run it.
+    /// Returns all nodes that report running the child.
     pub(super) fn nodes_running(&self, child: &str) -> Vec<&Arc<str>> {
         self.running.iter().filter(|(_, children)| children.contains(child)).map(|(node, _)| node).collect()
     }
 
-    /// Whom to ask for it: this node if it runs here, else where it belongs, else wherever it runs.
+    /// Returns a node that runs the child. Prefers this node, then the assigned node, then any other node.
     pub(super) fn locate(&self, child: &str) -> Option<&Arc<str>> {
         self.nodes_running(child)
             .into_iter()
             .min_by_key(|node| (**node != self.node_id, *node != self.assigned_node(child)))
     }
 
-    /// What this node has to do for the child.
+    /// Returns the action that this node must take for the child.
     pub(super) fn action_for(&self, child: &str) -> Action {
         let (home, runs_here) = (self.assigned_node(child), self.running[&self.node_id].contains(child));
         match (*home == self.node_id, runs_here) {
@@ -62,7 +63,7 @@ impl ClusterView {
     }
 }
 
-/// The ring of the nodes that were seen last, since it takes a while to make one; clones are the same.
+/// Caches the hash ring for the most recent set of nodes, because building a ring is slow. Clones share the same cache.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RingCache(Arc<Mutex<CachedRing>>);
 
@@ -72,7 +73,7 @@ struct CachedRing {
     ring: Arc<Ring>,
 }
 
-/// Of nobody.
+/// Creates an empty ring.
 impl Default for CachedRing {
     fn default() -> CachedRing {
         CachedRing { nodes: Vec::new(), ring: Arc::new(Ring::new(&[])) }
@@ -80,7 +81,7 @@ impl Default for CachedRing {
 }
 
 impl RingCache {
-    /// How the cluster looks to `node_id`, where these nodes answer and run these children.
+    /// Builds the view of the node `node_id`. `running` maps each reachable node to the children that it runs.
     pub(super) fn view(&self, node_id: &Arc<str>, running: BTreeMap<Arc<str>, BTreeSet<String>>) -> ClusterView {
         let nodes: Vec<Arc<str>> = running.keys().cloned().collect();
         let mut cached = self.0.lock().expect("the mutex is not poisoned");
@@ -95,7 +96,8 @@ impl RingCache {
 mod tests {
     use super::*;
 
-    /// What `node_id` sees where `reachable` answer and `running_on` run the child `c`.
+    /// Returns the view of `node_id` when the nodes in `reachable` are reachable and the nodes in `running_on` run the
+    /// child `c`.
     fn view(node_id: &str, reachable: &[&str], running_on: &[&str]) -> ClusterView {
         let children =
             |node: &&str| if running_on.contains(node) { BTreeSet::from(["c".to_owned()]) } else { BTreeSet::new() };

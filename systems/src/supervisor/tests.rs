@@ -1,4 +1,4 @@
-//! Deaths and cuts in a small cluster.
+//! Tests for crashes and partitions in a small cluster.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,32 +12,33 @@ use crate::test_cluster::Cluster;
 
 const ALL_NODES: [&str; 3] = ["n1", "n2", "n3"];
 
-/// When the network or a node breaks, when it is well again, and when all has come to rest after that.
+/// The time at which the fault starts. The constants below give the times at which it ends and at which the cluster has
+/// settled.
 const FAULT_START_MS: u64 = 1000;
 const FAULT_END_MS: u64 = 4000;
 const SETTLED_AFTER: Duration = Duration::from_millis(FAULT_END_MS + 1000);
 
-/// The node that runs `c` while all live.
+/// Returns the node that runs `c` while all nodes are up.
 fn home_node() -> &'static str {
     let all_nodes = ALL_NODES.map(Arc::from);
     let home = Ring::new(&all_nodes).owner("c").clone();
     ALL_NODES.into_iter().find(|node| **node == *home).expect("the assigned node is in the cluster")
 }
 
-/// The two others.
+/// Returns the two nodes that `c` is not assigned to.
 fn other_nodes() -> [&'static str; 2] {
     let others: Vec<&str> = ALL_NODES.into_iter().filter(|node| *node != home_node()).collect();
     others.try_into().expect("there are two other nodes")
 }
 
-/// What `c` has done and where it runs, as `node` tells it.
+/// Queries `node` for the completed jobs of `c` and the nodes that run `c`.
 async fn child_status(client: &mut Client, node: &str) -> (BTreeSet<u64>, Vec<String>) {
     let node = node.into();
     let jobs = completed_jobs(client, &node, "c").await.expect("the child should be running");
     (jobs, nodes(client, &node, "c").await.expect("the node should respond").into_iter().collect())
 }
 
-/// Starts `c`, which does job 1.
+/// Starts `c`, runs job 1 on it, and returns the client.
 async fn start_child_with_job(net: Net) -> Client {
     let mut client = Client::new(net, Duration::from_secs(1));
     tokio::time::sleep(Duration::from_millis(500)).await;

@@ -1,27 +1,28 @@
-//! Weakened variants: each leaves one rule out, and claims what it can't hold any more.
+//! Buggy variants of `supervisor`. Each variant disables one rule but still claims eventual consistency.
 
 use super::{SUPERVISOR, start};
 use crate::system::description::{Failure, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, System};
 
-/// A rule that a variant can do without.
+/// The rules that a buggy variant can disable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Rule {
-    /// Whoever takes a child over gets its state.
+    /// A handoff includes the child's state.
     HandOffState,
-    /// A child that gets the state of another keeps its own, too.
+    /// A child merges the state from a handoff with its own state.
     Merge,
-    /// What ran at a node before it stopped runs there again, until it is handed over.
+    /// A restarted node resumes its children and runs them until they are handed off.
     Resume,
-    /// Of two that run one stays.
+    /// If two instances of a child are running, only one instance keeps running.
     StopDuplicates,
-    /// What another relies on is on the disk.
+    /// State is synced to disk before other nodes rely on it.
     Sync,
 }
 
 const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Eventual, under: MINIMUM, weakened: true }];
 
-/// Weakened: a child that moves begins anew, as with `:restart` in answer to Swarm's `:begin_handoff`.
+/// A buggy variant in which a child loses its state when it moves, like replying `:restart` to Swarm's
+/// `:begin_handoff`.
 pub const SUPERVISOR_NO_HANDOFF: System = System {
     name: "supervisor-no-handoff",
     about: "`supervisor` without handoff: a child loses its state when it moves",
@@ -46,7 +47,7 @@ pub const SUPERVISOR_NO_HANDOFF: System = System {
     ..SUPERVISOR
 };
 
-/// Weakened: what is handed over takes the place of what was there.
+/// A buggy variant in which the state from a handoff overwrites the local state.
 pub const SUPERVISOR_REPLACES: System = System {
     name: "supervisor-replaces",
     about: "`supervisor`, but a handoff overwrites the receiving child's state instead of being merged",
@@ -71,7 +72,7 @@ pub const SUPERVISOR_REPLACES: System = System {
     ..SUPERVISOR
 };
 
-/// Weakened: a node that comes back has no children, as after a restart of Swarm's or Horde's node.
+/// A buggy variant in which a restarted node has no children, like a restarted Swarm or Horde node.
 pub const SUPERVISOR_NO_RESUME: System = System {
     name: "supervisor-no-resume",
     about: "`supervisor`, but a restarted node does not resume its children, so their saved state is never used",
@@ -99,7 +100,7 @@ pub const SUPERVISOR_NO_RESUME: System = System {
     ..SUPERVISOR
 };
 
-/// Weakened: two children that ran on two sides of a cut both go on.
+/// A buggy variant in which both instances of a child keep running after a partition heals.
 pub const SUPERVISOR_BOTH_STAY: System = System {
     name: "supervisor-both-stay",
     about: "`supervisor`, but duplicate children keep running after a partition heals",
@@ -125,7 +126,7 @@ pub const SUPERVISOR_BOTH_STAY: System = System {
     ..SUPERVISOR
 };
 
-/// Weakened: no disk is synced before others rely on it.
+/// A buggy variant in which nodes never sync to disk before other nodes rely on the data.
 pub const SUPERVISOR_NO_FSYNC: System = System {
     name: "supervisor-no-fsync",
     about: "`supervisor`, but nodes acknowledge a job before syncing it to disk",

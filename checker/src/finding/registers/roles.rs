@@ -1,7 +1,7 @@
-//! Assigns roles to the operations of a counterexample.
+//! Classifies a register counterexample by assigning a role to each of its operations.
 //!
-//! The search reports only that a few operations have no valid order. Each function here looks for one kind of anomaly
-//! and verifies every ordering that its template states.
+//! The linearizability search reports only that a few operations have no valid order. Each function in this module
+//! looks for one kind of anomaly and verifies every ordering that the anomaly's description claims.
 
 use super::{Access, RegisterAnomaly, Version};
 use crate::finding::order::{counterexample, precedes};
@@ -9,9 +9,10 @@ use crate::models::Specification;
 use crate::models::register::{RegisterOp, RegisterRet, RegisterSpec};
 use crate::{Evidence, Operation, Outcome, Value};
 
+/// An operation from the history, which provides the timing, paired with its decoded register access.
 type TimedAccess<'h> = (Operation<'h>, Access);
 
-/// Returns the anomaly that the counterexample of `evidence` shows, if it is one of the known kinds.
+/// Classifies the counterexample in `evidence`. Returns `None` if it matches no known kind of anomaly.
 pub(crate) fn classify(
     specification: &RegisterSpec,
     operations: &[Operation<'_>],
@@ -62,7 +63,8 @@ fn sort_by_index(a: &Access, b: &Access) -> [Access; 2] {
     if a.index < b.index { [a.clone(), b.clone()] } else { [b.clone(), a.clone()] }
 }
 
-/// Finds two conditional writes that both took effect, although only one can have found the value that both expected.
+/// Finds two conditional writes that both took effect, although only one of them could have seen the value that both
+/// expected.
 fn find_double_update(accesses: &[TimedAccess<'_>], initial: &Value) -> Option<RegisterAnomaly> {
     let confirmed_version = |write: &Access| {
         if write.ret == Some(RegisterRet::Done) {
@@ -98,7 +100,8 @@ fn find_double_update(accesses: &[TimedAccess<'_>], initial: &Value) -> Option<R
     })
 }
 
-/// Follows the compare-and-sets that led to the value of `read` backward, until a blind write fits in between.
+/// Finds an unconditional write that a chain of compare-and-sets ignored. Follows the chain backward from the value of
+/// `read` until it finds a write that happened between a link of the chain and `read`.
 fn find_ignored_write(accesses: &[TimedAccess<'_>], read: &TimedAccess<'_>) -> Option<RegisterAnomaly> {
     let (mut value, mut chain) = (read.1.observed_value()?, Vec::new());
     while chain.len() < accesses.len() {
@@ -119,7 +122,7 @@ fn find_ignored_write(accesses: &[TimedAccess<'_>], read: &TimedAccess<'_>) -> O
 
 /// Finds a write that took effect after all `writers` of the value that `read` observed, and before `read` started.
 ///
-/// With `use_reads`, other reads may serve as proof of when a write had taken effect.
+/// If `use_reads` is true, other reads may serve as proof of when a write took effect.
 fn find_stale_read(
     accesses: &[TimedAccess<'_>],
     read: &TimedAccess<'_>,
@@ -165,6 +168,8 @@ fn find_stale_read(
     None
 }
 
+/// Finds another read that disagrees with `read` about which of two concurrent writes won. Both writes must have
+/// completed before both reads started.
 fn find_disagreeing_reads(
     accesses: &[TimedAccess<'_>],
     read: &TimedAccess<'_>,

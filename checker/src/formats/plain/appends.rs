@@ -1,4 +1,5 @@
-//! Plain transactions on lists of whole numbers, read straight into [`Appends`]: of each read only how far it saw is kept.
+//! The fast path for reading list-append transactions over integers directly into [`Appends`]. Only the length of each
+//! read is stored.
 
 use std::collections::BTreeSet;
 use std::io::BufRead;
@@ -11,7 +12,8 @@ use crate::formats::{DecompressionLimits, Format, Limits, detect, read_with_limi
 use crate::txn::appends::Appends;
 use crate::{History, Kind, Value};
 
-/// The transactions in `bytes`, if they are plain; `None` says nothing but that [`read`](crate::formats::read) has to read them.
+/// Reads list-append transactions with the fast reader. Returns `None` if the history is not plain, in which case the
+/// caller must use [`read`](crate::formats::read).
 pub fn read_plain_appends(
     bytes: impl BufRead,
     format_override: Option<Format>,
@@ -40,13 +42,14 @@ pub fn read_plain_appends(
             return None;
         }
     }
-    // what was asked last may have taken effect
+    // An append that is still pending at the end may have taken effect, so it needs the general reader.
     let has_no_pending_appends =
         reader.open.iter().flatten().all(|(_, invoked_steps)| invoked_steps.iter().all(|step| step.appended.is_none()));
     (brackets.are_closed() && has_no_pending_appends).then_some(reader.appends)
 }
 
-/// The transactions of the same file as far as they touch some lists, each event with the index that it has there.
+/// Reads only the transaction steps that access the given lists. Each event keeps the index that it has in the full
+/// file.
 pub fn read_plain_appends_to(
     list_keys: &BTreeSet<i64>,
     bytes: impl BufRead,
@@ -86,7 +89,7 @@ pub fn read_plain_appends_to(
     (history.events.len() == indices.len()).then_some(history)
 }
 
-/// What an event says besides its steps.
+/// The fields of an event other than its steps.
 struct EventHeader {
     index: Option<u64>,
     time: u64,
@@ -98,7 +101,7 @@ struct EventHeader {
 #[derive(Default)]
 struct Reader {
     appends: Appends,
-    /// What each process was asked and has not answered.
+    /// The position and steps of each process's pending invocation.
     open: Vec<Option<(u32, Vec<Step>)>>,
     steps: Vec<Step>,
     read_elements: Vec<i64>,
@@ -106,7 +109,7 @@ struct Reader {
 }
 
 impl Reader {
-    /// Reads an event's fields; the steps are those of the reader then.
+    /// Parses an event. Returns its header, and leaves its steps in `self.steps`.
     fn parse_event(&mut self, scan: &mut Scanner<'_, '_>) -> Option<EventHeader> {
         let mut header = EventHeader { index: None, time: 0, process: None, kind: None, is_txn: false };
         self.steps.clear();
@@ -163,7 +166,8 @@ impl Reader {
         if invoked.len() != self.steps.len() || !invoked.iter().zip(&self.steps).all(steps_match) {
             return None;
         }
-        // who was not answered, and goes on, needs a remark; and so may what failed
+        // Leave `info` and `fail` to the general reader. A process that continues after `info` needs a warning, and a
+        // failed transaction may need one too.
         if kind != Kind::Ok {
             return None;
         }

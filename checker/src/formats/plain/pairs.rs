@@ -1,20 +1,22 @@
-//! Whether every event of a client begins an operation or ends its own, in a way that needs no remark.
+//! Checks that every client event either starts an operation or completes its process's open operation, with nothing
+//! that would need a warning.
 
 use crate::history::compact::{CellStore, CompactHistory, EncodedEvent, NIL};
 use crate::history::{NO_POSITION, OpenOperations};
 use crate::{Kind, Value};
 
-/// In place of an open operation: the process ended in `info`, and whoever goes on under its number is somebody else.
+/// A sentinel for a process whose last operation ended in `info`. Any later event with that process number belongs to a
+/// different client.
 const RETIRED: u32 = NO_POSITION - 1;
 
-/// The operations that are open.
+/// Pairs completions with the open invocations.
 #[derive(Default)]
 pub(super) struct OperationPairer {
     open: OpenOperations,
 }
 
 impl OperationPairer {
-    /// Notes the next event, which is to be pushed; none if it does not fit those before it.
+    /// Records the next event before it is pushed. Returns `None` if the event is inconsistent with the earlier events.
     pub(super) fn add(&mut self, event: &mut EncodedEvent, history: &mut CompactHistory) -> Option<()> {
         let slot = self.open.slot(event.process.into());
         if event.kind == Kind::Invoke {
@@ -32,7 +34,8 @@ impl OperationPairer {
         event.value = history.cells.dedup_with(argument, event.value);
         let matches_invocation =
             history.f(invoked_at) == event.f && (event.key == NIL || event.key == history.key(invoked_at));
-        // what an operation was given is what it is answered with, or `read` asks what that means
+        // A write must complete with the value that it was invoked with. Anything else needs the general reader to
+        // interpret it.
         let has_new_value = event.kind == Kind::Ok && event.value != NIL && event.value != argument;
         let is_read = **history.cells.text_by_id(event.f) == *"read";
         let is_plain = is_read || !has_new_value || history.cells.value(event.value).as_refused().is_some();
@@ -40,7 +43,8 @@ impl OperationPairer {
     }
 }
 
-/// Whether reads are asked with nothing, and nothing looks like the steps of a transaction.
+/// Returns whether the invocation is a read without an argument, or a write whose value does not look like transaction
+/// steps.
 fn is_plain_invocation(event: &EncodedEvent, cells: &CellStore) -> bool {
     match &**cells.text_by_id(event.f) {
         "read" => event.value == NIL,

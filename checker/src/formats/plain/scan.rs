@@ -1,11 +1,12 @@
-//! One event's text, taken from left to right: JSON's object or EDN's map. `None` is anything that is not plain.
+//! Scans the text of one event, a JSON object or an EDN map, from left to right. Every method returns `None` on input
+//! that the fast path does not support.
 
 use crate::Value;
 use crate::formats::cursor::{Cursor, EdnTextKind, ReadContext};
 use crate::formats::{Format, edn_value, json_value};
 use crate::history::compact::{Cell, CellStore, NIL};
 
-/// The fields of an event.
+/// A standard field of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Field {
     Index,
@@ -36,13 +37,13 @@ impl Field {
     }
 }
 
-/// What comes next in an event.
+/// The next item in an event: a field or the closing bracket.
 pub(super) enum NextItem {
     Field(Field),
     End,
 }
 
-/// A name, or what is none.
+/// A string or keyword, or `None` if the next token is neither.
 pub(super) enum NameToken<'t> {
     Text(&'t str),
     None,
@@ -57,31 +58,32 @@ impl<'t> NameToken<'t> {
     }
 }
 
-/// A step of a transaction on lists.
+/// A step of a list-append transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Step {
     pub(super) key: i64,
-    /// The element; none of a read.
+    /// The appended element, or `None` for a read.
     pub(super) appended: Option<i64>,
-    /// Where the elements are that a read showed.
+    /// The range of the read's result in the shared element buffer.
     pub(super) read_range: std::ops::Range<usize>,
 }
 
-/// What the lines before have shown.
+/// Information that is cached from earlier lines to speed up scanning.
 #[derive(Default)]
 pub(super) struct ScanCache {
-    /// Who writes a history writes the same fields in the same order: of each the text up to its value.
+    /// The text that precedes each field's value in the previous event. A file usually has the same fields in the same
+    /// order on every line.
     field_prefixes: Vec<(Vec<u8>, Field)>,
-    /// Whether a text, by its number, is itself where EDN has it as a string.
+    /// For each interned string ID, whether the EDN string is known to map to its bare text.
     is_bare_string: Vec<bool>,
 }
 
-/// A place in the text.
+/// A scanner over the text of one event.
 pub(super) struct Scanner<'t, 's> {
     cursor: Cursor<'t, 's>,
     is_json: bool,
     cache: &'s mut ScanCache,
-    /// How many fields were taken.
+    /// The number of fields scanned so far.
     field_count: usize,
 }
 
@@ -103,7 +105,7 @@ impl<'t, 's> Scanner<'t, 's> {
         self.cursor.peek()
     }
 
-    /// Takes space, which the comma is to EDN.
+    /// Skips whitespace. EDN treats commas as whitespace.
     fn skip_whitespace(&mut self) {
         let is_json = self.is_json;
         while self.peek().is_some_and(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n') || (byte == b',' && !is_json))
@@ -117,7 +119,7 @@ impl<'t, 's> Scanner<'t, 's> {
         self.cursor.rest().starts_with(expected.as_bytes()).then(|| self.cursor.offset += expected.len())
     }
 
-    /// Takes the bracket that opens it.
+    /// Consumes the event's opening brace.
     pub(super) fn begin_event(&mut self) -> Option<()> {
         if !self.is_json {
             let _ = self.consume("#jepsen.history.Op");
@@ -126,7 +128,7 @@ impl<'t, 's> Scanner<'t, 's> {
         self.cursor.enter_nested().ok()
     }
 
-    /// Takes the name of the next field, whose value comes then, or the bracket at the end.
+    /// Consumes the next field name, leaving the cursor at its value, or consumes the closing brace.
     #[inline]
     pub(super) fn next_field(&mut self) -> Option<NextItem> {
         let start = self.cursor.offset;
@@ -158,12 +160,12 @@ impl<'t, 's> Scanner<'t, 's> {
         Some(NextItem::Field(field))
     }
 
-    /// Nothing may follow.
+    /// Returns `None` if any input remains.
     pub(super) fn expect_end(&self) -> Option<()> {
         self.peek().is_none().then_some(())
     }
 
-    /// A string without any escape.
+    /// Consumes a string that contains no escapes.
     #[inline]
     fn parse_simple_string(&mut self) -> Option<&'t str> {
         let rest = self.cursor.rest().strip_prefix(b"\"")?;
@@ -182,13 +184,13 @@ impl<'t, 's> Scanner<'t, 's> {
         (length > 0 && self.at_token_end()).then(|| &self.cursor.text[self.cursor.offset - length..self.cursor.offset])
     }
 
-    /// Whether a number or a name ends here.
+    /// Returns whether the cursor is at the end of a number or name.
     #[inline]
     fn at_token_end(&self) -> bool {
         self.peek().is_none_or(is_delimiter)
     }
 
-    /// Takes a name, if one comes next.
+    /// Consumes a string or keyword, if one is next.
     #[inline]
     pub(super) fn parse_name(&mut self) -> Option<NameToken<'t>> {
         match self.peek()? {
@@ -203,7 +205,7 @@ impl<'t, 's> Scanner<'t, 's> {
         self.at_token_end().then_some(())
     }
 
-    /// A name or nothing.
+    /// Consumes a string, a keyword or nil.
     pub(super) fn parse_name_or_nil(&mut self) -> Option<NameToken<'t>> {
         match self.parse_name()? {
             NameToken::None => self.parse_nil().map(|()| NameToken::None),
@@ -211,18 +213,19 @@ impl<'t, 's> Scanner<'t, 's> {
         }
     }
 
-    /// A whole number from 0.
+    /// Consumes a non-negative integer.
     pub(super) fn parse_u64(&mut self) -> Option<u64> {
         u64::try_from(self.parse_int()?).ok()
     }
 
-    /// A whole number as almost all are written; if it is none, nothing is taken.
+    /// Consumes a short decimal integer. Consumes nothing if the next token is anything else.
     #[inline]
     fn parse_int(&mut self) -> Option<i64> {
         self.cursor.take_simple_int(|byte| !is_delimiter(byte))
     }
 
-    /// What an operation was given or answered, if nobody could write it in another way.
+    /// Consumes an operation's argument or result. Returns `None` for a quoted number, which other events might write
+    /// without quotes.
     #[inline]
     pub(super) fn parse_value(&mut self, cells: &mut CellStore) -> Option<Cell> {
         let is_quoted_number = self.cursor.rest().first() == Some(&b'"')
@@ -230,7 +233,7 @@ impl<'t, 's> Scanner<'t, 's> {
         if is_quoted_number { None } else { self.parse_key(cells) }
     }
 
-    /// Any value.
+    /// Consumes a value of any type. Unlike `value`, this accepts a quoted number.
     pub(super) fn parse_key(&mut self, cells: &mut CellStore) -> Option<Cell> {
         let start = self.cursor.offset;
         match self.peek()? {
@@ -265,8 +268,8 @@ impl<'t, 's> Scanner<'t, 's> {
         self.parse_general_value().filter(|value| !may_contain_quoted_number(value)).map(|value| cells.encode(&value))
     }
 
-    /// The steps of a transaction of whole numbers, appends and reads of lists: what reads showed is added to
-    /// `read_elements`.
+    /// Parses the steps of a list-append transaction over integers into `steps`. The elements that reads returned are
+    /// added to `read_elements`.
     pub(super) fn parse_steps(&mut self, steps: &mut Vec<Step>, read_elements: &mut Vec<i64>) -> Option<()> {
         self.consume("[")?;
         self.skip_whitespace();
@@ -304,7 +307,7 @@ impl<'t, 's> Scanner<'t, 's> {
         Some(())
     }
 
-    /// Takes what stands between two items of a list.
+    /// Consumes the separator between two list items.
     fn skip_separator(&mut self) -> Option<()> {
         self.skip_whitespace();
         if self.is_json {
@@ -314,7 +317,7 @@ impl<'t, 's> Scanner<'t, 's> {
         Some(())
     }
 
-    /// Adds the numbers of a list.
+    /// Parses a list of integers and adds them to `shown`.
     fn parse_int_list_into(&mut self, read_elements: &mut Vec<i64>) -> Option<()> {
         self.consume("[")?;
         self.skip_whitespace();
@@ -329,7 +332,8 @@ impl<'t, 's> Scanner<'t, 's> {
         Some(())
     }
 
-    /// Whether a string without escapes is this text, whose number is known.
+    /// Returns whether a string maps to its bare text, which in EDN depends on the form in which the text first
+    /// appeared. `text_id` is the text's interned ID.
     fn maps_to_bare_text(&mut self, text: &str, text_id: u32) -> bool {
         let text_id = text_id as usize;
         if self.cache.is_bare_string.get(text_id).is_none_or(|is_cached| !is_cached) {
@@ -343,7 +347,7 @@ impl<'t, 's> Scanner<'t, 's> {
         true
     }
 
-    /// A value that needs a whole parser.
+    /// Parses a value with the general parser.
     fn parse_general_value(&mut self) -> Option<Value> {
         let memory_before = self.cursor.shared.memory_used();
         let value = if self.is_json {
@@ -355,7 +359,7 @@ impl<'t, 's> Scanner<'t, 's> {
         value.ok()
     }
 
-    /// Some whole numbers in brackets, the first of which comes next.
+    /// Parses a non-empty bracketed list of integers. The cursor must be at the opening bracket.
     fn parse_ints(&mut self, closing_bracket: u8) -> Option<Vec<i64>> {
         self.cursor.offset += 1;
         let mut ints = Vec::new();
@@ -375,7 +379,7 @@ impl<'t, 's> Scanner<'t, 's> {
     }
 }
 
-/// [`starts_with`](slice::starts_with), without a call for the few bytes that a field's name has.
+/// Like [`starts_with`](slice::starts_with), but avoids a function call for short prefixes such as field names.
 #[inline]
 fn starts_with_fast(text: &[u8], prefix: &[u8]) -> bool {
     let Some(text) = text.get(..prefix.len()) else { return false };
@@ -396,7 +400,7 @@ fn is_number_start(byte: u8) -> bool {
     byte.is_ascii_digit() || byte == b'-'
 }
 
-/// Whether there may be a number that is written as text: then somebody else may write the same as a number.
+/// Returns whether the value may contain a number written as a string, which another event could write as a number.
 fn may_contain_quoted_number(value: &Value) -> bool {
     match value {
         Value::Text(text) => text.bytes().next().is_some_and(is_number_start),
@@ -404,7 +408,7 @@ fn may_contain_quoted_number(value: &Value) -> bool {
         Value::Map(entries) => {
             entries.iter().any(|(key, value)| may_contain_quoted_number(key) || may_contain_quoted_number(value))
         }
-        // a fraction, or one that a spreadsheet shortened
+        // This is a fraction, or a number that a spreadsheet rounded.
         Value::Number(_) => true,
         Value::Nil | Value::Bool(_) | Value::Int(_) => false,
     }

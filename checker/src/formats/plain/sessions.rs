@@ -1,4 +1,5 @@
-//! Plain lines of Plume, `r(key,value,session,transaction)`, whose transactions are all whole and answered.
+//! The fast path for Plume files (`r(key,value,session,transaction)`) in which every transaction is committed and is on
+//! consecutive lines.
 
 use std::io::BufRead;
 
@@ -10,7 +11,7 @@ use crate::formats::{DecompressionLimits, Format, Limits, detect};
 use crate::hash::BuildWordHasher;
 use crate::txn::plain_sessions::{PlainSessions, Step};
 
-/// A transaction: its session, by the order in which they begin, and where its steps are.
+/// A transaction: the index of its session in order of first appearance, and the index of its first step.
 struct Txn {
     session: usize,
     first_step: usize,
@@ -18,26 +19,28 @@ struct Txn {
 
 #[derive(Default)]
 struct Reader {
-    /// The numbers that the file gives to its sessions.
+    /// The session IDs from the file, in order of first appearance.
     sessions: Vec<u64>,
     session_indices: HashMap<u64, usize, BuildWordHasher>,
     seen_txns: HashSet<(u64, u64), BuildWordHasher>,
     current_txn: Option<(u64, u64)>,
     txns: Vec<Txn>,
     steps: Vec<Step>,
-    /// Keys to which 0 was written, and whether some read showed 0.
+    /// The keys to which 0 was written.
     keys_written_zero: HashSet<i64, BuildWordHasher>,
+    /// Whether any read returned 0.
     has_zero_read: bool,
 }
 
-/// The sessions in `bytes`, if they are plain, with what was assumed of them. `None` says nothing but that [`read`](crate::formats::read) has to read them.
+/// Reads Plume sessions with the fast reader, and returns them with a warning if an assumption was made. Returns `None`
+/// if the file is not plain, in which case the caller must use [`read`](crate::formats::read).
 pub fn read_plain_sessions(
     bytes: impl BufRead,
     format_override: Option<Format>,
     limits: Limits,
     unpacking: DecompressionLimits,
 ) -> Option<(PlainSessions, Option<&'static str>)> {
-    /// What a step takes here, as one that is judged, and as a write that is looked for.
+    /// The estimated memory per step, including its copies in the checker and in the index of writes.
     const STEP_BYTES: u64 = 200;
     let mut input = Input::new(bytes, limits.record_bytes, unpacking).ok()?;
     if format_override.or(detect(input.prefix().ok()?))? != Format::Plume {
@@ -66,7 +69,8 @@ impl Reader {
             return None;
         }
         if self.current_txn != Some((session, txn)) {
-            // one that goes on after lines of another needs a remark
+            // A transaction that resumes after another transaction's lines needs a warning, so leave it to the general
+            // reader.
             if !self.seen_txns.insert((session, txn)) {
                 return None;
             }
@@ -106,9 +110,9 @@ impl Reader {
     }
 }
 
-/// Takes a whole number without a sign, and what ends it.
+/// Consumes an unsigned integer and the `terminator` byte that follows it.
 fn parse_u64(rest: &mut &[u8], terminator: u8) -> Option<u64> {
-    /// So many digits fit into a number with a sign.
+    /// The maximum number of digits that always fit in an `i64`.
     const MAX_DIGITS: usize = 18;
     let length = rest.iter().position(|byte| !byte.is_ascii_digit())?;
     if length == 0 || length > MAX_DIGITS || rest[length] != terminator {
@@ -135,7 +139,8 @@ mod tests {
         read_plain_sessions(text.as_bytes(), None, Limits::default(), DecompressionLimits::default())
     }
 
-    /// Sessions whose reads show any value of their key, now and then one that nobody wrote.
+    /// Generates sessions whose reads return an arbitrary value of their key, and occasionally a value that was never
+    /// written.
     fn generate_sessions(rng: &mut SplitMix) -> String {
         let (mut text, mut written_values, mut next_value) = (String::new(), BTreeMap::<u64, Vec<u64>>::new(), 1);
         for txn in 0..3 + rng.below(6) {

@@ -1,4 +1,4 @@
-//! Plain tables: a whole operation a row, in whole numbers, with its start and end.
+//! The fast path for CSV files that have one operation per row, with integer start and end times.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,10 +10,11 @@ use crate::formats::third_party::{MAX_RUN_DURATION, saturating_duration};
 use crate::formats::times::TimestampParser;
 use crate::history::compact::{Cell, CellStore, CompactHistory, EncodedEvent, NIL};
 
-/// What a spreadsheet may have rounded is for the long way.
+/// The maximum number of digits in a value. A spreadsheet may have rounded a longer number, so that is left to the
+/// general reader.
 const MAX_EXACT_DIGITS: usize = 15;
 
-/// One row.
+/// A parsed CSV row, which describes one complete operation.
 #[derive(Clone, Copy, Default)]
 struct Row {
     start: u64,
@@ -24,7 +25,7 @@ struct Row {
     value: Cell,
 }
 
-/// The history in a table, if it is plain; the memory of its rows is bounded too.
+/// Reads a CSV history. Returns `None` if the file is not plain or would need more than `max_bytes` of memory.
 pub(super) fn read(input: &mut Input<'_>, max_bytes: u64) -> Option<CompactHistory> {
     let (mut line_buf, mut compact, mut rows) = (Vec::new(), CompactHistory::default(), Vec::new());
     let header = std::str::from_utf8(input.next_line_borrowed(&mut line_buf).ok()??).ok()?;
@@ -43,7 +44,7 @@ pub(super) fn read(input: &mut Input<'_>, max_bytes: u64) -> Option<CompactHisto
             continue;
         }
         rows.push(parse_row(line, &columns, &mut compact)?);
-        // the events will take about as much once more
+        // The estimate includes the events that will be built from the rows.
         if rows.len().is_multiple_of(1 << 16) && 3 * (rows.len() * size_of::<Row>()) as u64 > max_bytes {
             return None;
         }
@@ -85,11 +86,11 @@ fn parse_row(line: &[u8], columns: &[Column], compact: &mut CompactHistory) -> O
             }
         }
     }
-    // who writes nothing, and what ends before it starts, needs a remark
+    // A write without a value, or an operation that ends before it starts, needs a diagnostic from the general reader.
     (row.start <= row.end && (!row.is_write || row.value != NIL)).then_some(row)
 }
 
-/// A word that nobody reads as anything else.
+/// Parses an identifier that cannot be mistaken for nil or a boolean.
 fn parse_identifier(cell: &[u8], compact: &mut CompactHistory) -> Option<Cell> {
     let text = std::str::from_utf8(cell).ok()?;
     let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'/'));
@@ -98,7 +99,7 @@ fn parse_identifier(cell: &[u8], compact: &mut CompactHistory) -> Option<Cell> {
     (is_plain && is_identifier).then(|| CellStore::text_cell(compact.cells.text(text)))
 }
 
-/// A whole number of at most so many digits, as it is always written.
+/// Parses an integer that has at most `max_digits` digits and no leading zeros.
 fn parse_u64(cell: &[u8], max_digits: usize) -> Option<u64> {
     let is_plain = !cell.is_empty() && cell.len() <= max_digits && (cell[0] != b'0' || cell.len() == 1);
     let mut n = 0_u64;
@@ -112,7 +113,8 @@ fn parse_u64(cell: &[u8], max_digits: usize) -> Option<u64> {
     i64::try_from(n).is_ok_and(|_| is_plain).then_some(n)
 }
 
-/// The events of the rows in the order of their times: of those at one time invocations come first, in the order of processes.
+/// Converts the rows to events in time order. Among events with equal times, invocations come first, ordered by
+/// process.
 fn into_sorted_events(rows: &[Row], has_processes: bool, mut compact: CompactHistory) -> Option<CompactHistory> {
     let to_u32 = |n: usize| u32::try_from(n).ok();
     let mut endpoints: Vec<(u64, bool, u32, u32)> = Vec::with_capacity(2 * rows.len());
@@ -122,7 +124,8 @@ fn into_sorted_events(rows: &[Row], has_processes: bool, mut compact: CompactHis
             .extend([(row.start, false, process, to_u32(row_index)?), (row.end, true, process, to_u32(row_index)?)]);
     }
     endpoints.sort_unstable();
-    // a process that does several things at one time needs to be guessed at
+    // The order is ambiguous if a process has several events with the same time, so such files are left to the general
+    // reader.
     let mut open_ops: BTreeMap<u32, u32> = BTreeMap::new();
     let mut last_times = BTreeMap::new();
     let [read, write] = ["read", "write"].map(|name| compact.cells.text(name));
@@ -173,7 +176,8 @@ fn into_sorted_events(rows: &[Row], has_processes: bool, mut compact: CompactHis
     Some(compact)
 }
 
-/// What makes nanoseconds of the numbers of a file whose first and last these are, and which of them is the beginning.
+/// Given the first and last timestamps, returns the factor that converts timestamps to nanoseconds and the origin to
+/// subtract from them.
 fn time_scale(first: u64, last: u64) -> Option<(u64, u64)> {
     let mut clock = TimestampParser::default();
     let mut to_duration = |n: u64| {

@@ -1,8 +1,10 @@
-//! Values in eight bytes each: what it is in the lowest three bits, and above them a small number, the number of a text, or
-//! the place of a longer value among bytes.
+//! Encodes each value in an eight-byte *cell*.
 //!
-//! A row of whole numbers is kept as the differences between neighbours, and those that count up by one as how many they
-//! are: a set that is polled again and again takes next to nothing.
+//! The lowest three bits are a type tag. The remaining bits hold a small integer, the ID of an interned string, or the
+//! offset of a larger value in a byte buffer.
+//!
+//! A list of integers is delta-encoded, and a run of consecutive integers is stored as its length. A set that is read
+//! repeatedly therefore takes very little memory.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,7 +14,7 @@ use hashbrown::HashMap;
 use crate::Value;
 use crate::hash::BuildWordHasher;
 
-/// A value; [`NIL`] is 0.
+/// An encoded value. [`NIL`] is 0.
 pub(crate) type Cell = u64;
 
 pub(crate) const NIL: Cell = 0;
@@ -24,18 +26,19 @@ const TAG_CONSTANT: u64 = 0;
 const TAG_INT: u64 = 1;
 const TAG_TEXT: u64 = 2;
 const TAG_NUMBER: u64 = 3;
-/// A place among the bytes; inside of these, the value itself follows.
+/// The tag of an offset into the byte buffer. Inside the buffer, this tag means that the value follows inline.
 const TAG_OFFSET: u64 = 4;
 
-/// What begins at a place: how many there are in the higher bits, and in the lowest two what they are.
+/// The header type of a list. A value in the byte buffer starts with a header that has the type in its lowest two bits
+/// and the item count in the rest.
 const HEADER_LIST: u64 = 0;
 const HEADER_MAP: u64 = 1;
-/// A sequence of whole numbers alone.
+/// The header type of a list that contains only integers.
 const HEADER_INTS: u64 = 2;
-/// One whole number that is too large for a cell.
+/// The header type of a single integer that is too large for a cell.
 const HEADER_LARGE_INT: u64 = 3;
 
-/// The texts and the longer values behind cells.
+/// The storage for the interned strings and large values that cells refer to.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CellStore {
     texts: Vec<Arc<str>>,
@@ -45,12 +48,12 @@ pub(crate) struct CellStore {
 }
 
 impl CellStore {
-    /// The number of a text, if it has one.
+    /// Returns the ID of `text` if it has been interned.
     pub(crate) fn lookup_text(&self, text: &str) -> Option<u32> {
         self.text_ids.get(text).copied()
     }
 
-    /// A text's number, a new one if it has none.
+    /// Interns `text` and returns its ID.
     pub(crate) fn text(&mut self, text: &str) -> u32 {
         if let Some(text_id) = self.text_ids.get(text) {
             return *text_id;
@@ -74,23 +77,23 @@ impl CellStore {
     }
 
     pub(crate) fn memory_bytes(&self) -> usize {
-        /// A text's place in the table and in the row of all, and what the allocator adds to it.
+        /// The overhead per string: its entries in the hash map and the vector, plus the allocator's overhead.
         const TEXT_OVERHEAD_BYTES: usize = 2 * size_of::<Arc<str>>() + 4 * size_of::<u64>();
         self.bytes.len() + self.text_bytes + self.texts.len() * TEXT_OVERHEAD_BYTES
     }
 
-    /// The text of that number.
+    /// Returns the interned string with the given ID.
     #[inline]
     pub(crate) fn text_by_id(&self, text_id: u32) -> &Arc<str> {
         &self.texts[text_id as usize]
     }
 
-    /// The cell of the text of that number.
+    /// Returns the cell for the interned string with the given ID.
     pub(crate) fn text_cell(text_id: u32) -> Cell {
         u64::from(text_id) << TAG_BITS | TAG_TEXT
     }
 
-    /// The cell of a whole number.
+    /// Encodes an integer.
     #[inline]
     pub(crate) fn int_cell(&mut self, n: i64) -> Cell {
         let encoded = zigzag(n);
@@ -103,14 +106,14 @@ impl CellStore {
         cell
     }
 
-    /// The cell of a sequence of whole numbers.
+    /// Encodes a list of integers.
     pub(crate) fn ints_cell(&mut self, ints: &[i64]) -> Cell {
         let cell = self.next_offset_cell();
         self.write_ints(ints.iter().copied(), ints.len());
         cell
     }
 
-    /// The cell of any value.
+    /// Encodes any value.
     pub(crate) fn encode(&mut self, value: &Value) -> Cell {
         match value {
             Value::Nil => NIL,
@@ -127,13 +130,14 @@ impl CellStore {
         }
     }
 
-    /// What `cell` is, now that it is the last one that was made: the same as `other`, if they hold the same value.
+    /// Deduplicates `cell`, which must be the most recently created cell. If `other` holds the same value, frees the
+    /// bytes of `cell` and returns `other`. Otherwise, returns `cell`.
     pub(crate) fn dedup_with(&mut self, other: Cell, cell: Cell) -> Cell {
         if cell == other || cell & TAG_MASK != TAG_OFFSET || other & TAG_MASK != TAG_OFFSET {
             return cell;
         }
         let (other_offset, cell_offset) = (payload(other), payload(cell));
-        // no value's bytes are the beginning of another's
+        // The encoding is prefix-free, so a matching prefix means that the values are equal.
         if other_offset < cell_offset && self.bytes[other_offset..].starts_with(&self.bytes[cell_offset..]) {
             self.bytes.truncate(cell_offset);
             return other;
@@ -172,7 +176,7 @@ impl CellStore {
                 write_varint(&mut self.bytes, TAG_OFFSET);
                 self.write_collection(item);
             }
-            // its bytes would stand before its cell
+            // Write a large integer inline. Encoding it as a cell would put its bytes before the cell itself.
             Value::Int(n) if zigzag(*n) >> (64 - TAG_BITS) != 0 => {
                 write_varint(&mut self.bytes, TAG_OFFSET);
                 write_varint(&mut self.bytes, HEADER_LARGE_INT);
@@ -200,7 +204,8 @@ impl CellStore {
         self.flush_run(&mut run_len);
     }
 
-    /// So many numbers that each are one more than the number before.
+    /// Writes and resets the pending run length, which counts integers that are each one greater than the previous
+    /// integer.
     fn flush_run(&mut self, run_len: &mut u64) {
         if *run_len > 0 {
             self.bytes.push(0);
@@ -208,20 +213,20 @@ impl CellStore {
         }
     }
 
-    /// Whether the cell holds all of its value.
+    /// Returns whether the cell holds its value without using the byte buffer.
     #[inline]
     pub(crate) fn is_inline(cell: Cell) -> bool {
         cell & TAG_MASK != TAG_OFFSET
     }
 
-    /// The value of a cell.
+    /// Decodes a cell.
     #[inline]
     pub(crate) fn value(&self, cell: Cell) -> Value {
         let mut offset = if cell & TAG_MASK == TAG_OFFSET { payload(cell) } else { 0 };
         self.decode_at(cell, &mut offset)
     }
 
-    /// The value of a cell whose longer part, if it has one, begins at `offset`.
+    /// Decodes a cell whose data in the byte buffer, if any, starts at `offset`.
     fn decode_at(&self, cell: Cell, offset: &mut usize) -> Value {
         match cell & TAG_MASK {
             TAG_CONSTANT => match cell {
@@ -274,7 +279,7 @@ fn to_usize(n: u64) -> usize {
     usize::try_from(n).expect("the length came from a value in memory")
 }
 
-/// The whole numbers of a sequence, as [`CellStore::write_ints`] writes them.
+/// A decoder for the integer lists that [`CellStore::write_ints`] writes.
 struct IntListDecoder<'b, 'a> {
     bytes: &'b [u8],
     offset: &'a mut usize,
@@ -297,7 +302,7 @@ impl IntListDecoder<'_, '_> {
     }
 }
 
-/// Signed numbers as unsigned ones, those near 0 small.
+/// Applies zigzag encoding, which maps signed integers near 0 to small unsigned integers.
 fn zigzag(n: i64) -> u64 {
     (n << 1 ^ n >> 63).cast_unsigned()
 }
@@ -306,7 +311,7 @@ fn unzigzag(encoded: u64) -> i64 {
     (encoded >> 1).cast_signed() ^ -(encoded & 1).cast_signed()
 }
 
-/// Appends a number, seven bits a byte, the last without the highest bit.
+/// Appends `n` as a varint: seven bits per byte, with the high bit set on every byte but the last.
 fn write_varint(bytes: &mut Vec<u8>, mut n: u64) {
     while n >= 0x80 {
         bytes.push(n.to_le_bytes()[0] | 0x80);

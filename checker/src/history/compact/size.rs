@@ -1,4 +1,4 @@
-//! How much the clients of a compact history did.
+//! Counts the client operations, processes and keys of a compact history.
 
 use std::collections::BTreeSet;
 
@@ -9,19 +9,19 @@ use crate::Kind;
 use crate::hash::BuildWordHasher;
 use crate::history::{Events, NO_POSITION, OpenOperations};
 
-/// What the clients of a history did.
+/// The size of a history, counting only client events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HistorySize {
-    /// How many operations.
+    /// The number of operations.
     pub operations: u64,
-    /// By how many processes.
+    /// The number of distinct processes.
     pub processes: usize,
-    /// On how many objects.
+    /// The number of distinct keys.
     pub keys: usize,
 }
 
 impl CompactHistory {
-    /// How much its clients did.
+    /// Counts the client operations, processes and keys.
     pub fn size(&self) -> HistorySize {
         let (mut operations, mut processes, mut seen_processes) = (0, 0, OpenOperations::default());
         let (mut key_cells, mut keys) = (HashSet::<Cell, BuildWordHasher>::default(), BTreeSet::new());
@@ -35,7 +35,7 @@ impl CompactHistory {
                 keys.insert(self.overflow_event(position).key.clone());
             }
         }
-        // two cells may hold one long key
+        // Different cells may encode the same large key, so compare the decoded values.
         keys.extend(key_cells.into_iter().map(|key| self.cells.value(key)));
         HistorySize { operations, processes, keys: keys.len() }
     }

@@ -1,4 +1,4 @@
-//! What goes into columns comes out of them.
+//! Tests that events round-trip through the columnar representation.
 
 use super::*;
 use crate::Value;
@@ -18,7 +18,7 @@ fn random_value(rng: &mut SplitMix, depth: u64) -> Value {
         6 => Value::map(
             short_range(rng).map(|_| (random_value(rng, depth - 1), random_value(rng, depth - 1))).collect::<Vec<_>>(),
         ),
-        // numbers that are counted up, down, and jump
+        // A run of ascending, descending or equal integers, followed by a jump.
         7 => {
             let (start, step) = (random_value(rng, 0).as_int().unwrap_or(0), rng.below(3).cast_signed() - 1);
             let run = (0..rng.below(9).cast_signed()).map(|n| Value::Int(start.wrapping_add(n * step)));
@@ -54,7 +54,7 @@ fn events_round_trip() {
         let events: Vec<Event> = (0..rng.below(40)).map(|position| random_event(&mut rng, position)).collect();
         let compact: CompactHistory = events.iter().cloned().collect();
         assert_eq!(compact.history().events, events, "seed {seed}");
-        // one place for all of them, whatever was there before
+        // Reuse one scratch event, to check that no earlier content leaks through.
         let mut scratch = Event::placeholder();
         for (position, event) in events.iter().enumerate().rev() {
             assert_eq!(compact.see(position, &mut scratch), event, "seed {seed}");

@@ -1,6 +1,8 @@
-//! Whether what was polled could have been sent by then: a cycle of "polled what the other sent" and of real time.
+//! Checks that no message is polled before it could have been sent, by searching for cycles of write-read and real-time
+//! dependencies.
 //!
-//! Writes over writes make no edge: transactions on logs are not isolated from each other, and their messages interleave.
+//! There are no write-write edges. Transactions on logs are not isolated from each other, so their messages may
+//! interleave.
 
 use crate::txn::cycles::{Dependency, find};
 use crate::txn::graph::{Builder, REALTIME, WR};
@@ -9,13 +11,13 @@ use crate::{Evidence, Kind};
 use super::Findings;
 use super::traffic::Traffic;
 
-/// Looks for such cycles.
+/// Reports cycles of write-read and real-time dependencies.
 pub(super) fn check_cycles(traffic: &Traffic<'_>, findings: &mut Findings) {
     let mut graph = Builder::new(traffic.txns.len());
     let mut time_points = Vec::new();
     for (txn_id, txn) in (0..).zip(&traffic.txns) {
         for polled in &txn.polls {
-            // of a message that was sent twice nobody knows which was polled
+            // If a message was sent twice, the poll cannot be attributed to either sender.
             if let [sender] = traffic.messages[polled.message as usize].senders[..] {
                 graph.add_edge(sender, txn_id, WR);
             }

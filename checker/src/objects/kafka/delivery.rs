@@ -1,4 +1,5 @@
-//! What became of each message: whether it was polled though it never took effect, is at two places, or is gone.
+//! Checks the delivery of each message: whether it was polled without taking effect, appears at two offsets, or was
+//! lost.
 
 use crate::{Evidence, Kind};
 
@@ -6,7 +7,8 @@ use super::Findings;
 use super::offsets::{LogEntry, OffsetIndex, describe, message_ids};
 use super::traffic::Traffic;
 
-/// Messages that were polled and should not have been.
+/// Reports polled messages that were never sent, whose send failed, or that the polling transaction itself had not yet
+/// committed.
 pub(super) fn check_invalid_polls(traffic: &Traffic<'_>, findings: &mut Findings) {
     for message in message_ids(traffic) {
         let record = &traffic.messages[message as usize];
@@ -32,7 +34,7 @@ pub(super) fn check_invalid_polls(traffic: &Traffic<'_>, findings: &mut Findings
         }
     }
     for (txn_id, txn) in (0..).zip(&traffic.txns) {
-        // sent once, so that nobody else's message is taken for its own
+        // Require a single sender, so that another transaction's message is not mistaken for this transaction's.
         let is_sent_by_txn = |message: u32| traffic.messages[message as usize].senders == [txn_id];
         if let Some(self_poll) = txn.polls.iter().find(|polled| is_sent_by_txn(polled.message)) {
             let (log, value, index) = (traffic.log(self_poll.message), traffic.value(self_poll.message), txn.index);
@@ -45,7 +47,7 @@ pub(super) fn check_invalid_polls(traffic: &Traffic<'_>, findings: &mut Findings
     }
 }
 
-/// Offsets that hold two messages, and messages at two offsets.
+/// Reports offsets that hold two messages, and messages that appear at two offsets.
 pub(super) fn check_offsets(traffic: &Traffic<'_>, offsets: &OffsetIndex, findings: &mut Findings) {
     let build_evidence = |summary: String, left: LogEntry, right: LogEntry| Evidence {
         summary,
@@ -71,7 +73,7 @@ pub(super) fn check_offsets(traffic: &Traffic<'_>, offsets: &OffsetIndex, findin
     }
 }
 
-/// Messages that surely took effect and that no answered poll shows.
+/// Reports messages that definitely took effect but that no successful poll returned.
 pub(super) fn check_missing_messages(traffic: &Traffic<'_>, offsets: &OffsetIndex, findings: &mut Findings) {
     let highest_polled = highest_polled_entries(traffic, offsets);
     for message in message_ids(traffic) {
@@ -99,7 +101,8 @@ pub(super) fn check_missing_messages(traffic: &Traffic<'_>, offsets: &OffsetInde
     }
 }
 
-/// The highest place of each log that an answered poll surely reached. A message at two offsets was polled at the lower.
+/// Returns the highest entry of each log that a successful poll definitely reached. A message at two offsets counts as
+/// polled at the lower offset.
 fn highest_polled_entries(traffic: &Traffic<'_>, offsets: &OffsetIndex) -> Vec<Option<LogEntry>> {
     let mut highest: Vec<Option<LogEntry>> = vec![None; traffic.keys.len()];
     for message in message_ids(traffic) {

@@ -1,13 +1,13 @@
-//! Where the messages are in their logs, as far as anybody said.
+//! Tracks the offset of each message, as reported by sends and polls.
 //!
-//! Offsets may have gaps: transactions take some for themselves. So two messages are neighbours if nothing is known to lie
-//! between them.
+//! Offsets may have gaps, because transactions use some offsets internally. Two messages are therefore adjacent if no
+//! known message lies between them.
 
 use crate::Kind;
 
 use super::traffic::{MessageRef, Traffic, Txn, next_id};
 
-/// A message at an offset, and who says so.
+/// A message at an offset, and the transaction that reported it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct LogEntry {
     pub(super) key: u32,
@@ -16,32 +16,34 @@ pub(super) struct LogEntry {
     pub(super) reported_by: u32,
 }
 
-/// What is known of all logs.
+/// The known entries of all logs.
 pub(super) struct OffsetIndex {
-    /// Sorted by key and offset.
+    /// The entries, sorted by key and offset.
     pub(super) entries: Vec<LogEntry>,
-    /// The number of each place's offset among those that hold anything: neighbours differ by one.
+    /// The rank of each entry's offset among the occupied offsets. Adjacent messages have consecutive ranks.
     rank: Vec<usize>,
-    /// The first place of each rank.
+    /// For each rank, the index of its first entry.
     by_rank: Vec<usize>,
-    /// The first and the last place of each message.
+    /// For each message, the indices of its first and last entries.
     by_message: Vec<Option<(usize, usize)>>,
-    /// The logs whose order is not one: a message is at two offsets, or was sent twice, or an offset holds two messages.
+    /// For each log, whether its order is ambiguous: a message has two offsets or was sent twice, or an offset holds
+    /// two messages.
     ambiguous: Vec<bool>,
 }
 
-/// How a message follows another.
+/// The position of a message relative to the previous message.
 pub(super) enum Succession {
-    /// Directly, as far as is known.
+    /// The message comes directly after the previous message, as far as is known.
     Next,
-    /// Over this place.
+    /// The message comes later, and this entry lies in between.
     Skips(LogEntry),
-    /// It does not: it is the same, or comes before.
+    /// The message is the same as the previous message or precedes it.
     Backward,
 }
 
 impl OffsetIndex {
-    /// A send says where a message is only if it took effect; a poll always does, even in a transaction that is undone.
+    /// Collects the offsets from all operations. A send counts only if it took effect. A poll always counts, even in an
+    /// aborted transaction.
     pub(super) fn from_traffic(traffic: &Traffic<'_>) -> OffsetIndex {
         let mut entries: Vec<LogEntry> = Vec::new();
         for (reported_by, txn) in (0..).zip(&traffic.txns) {
@@ -76,13 +78,13 @@ impl OffsetIndex {
         OffsetIndex { entries, rank, by_rank, by_message, ambiguous }
     }
 
-    /// The first and the last place of a message; `None` if nobody said where it is.
+    /// Returns the first and last entries of a message, or `None` if its offset is unknown.
     pub(super) fn first_and_last(&self, message: u32) -> Option<(LogEntry, LogEntry)> {
         let (first, last) = self.by_message[message as usize]?;
         Some((self.entries[first], self.entries[last]))
     }
 
-    /// How `after` follows `before` in one log; where that is not known, directly.
+    /// Returns the position of `after` relative to `before` in the same log. Returns `Next` if the order is unknown.
     pub(super) fn succession(&self, before: u32, after: u32) -> Succession {
         let (Some((from, _)), Some((to, _))) = (self.by_message[before as usize], self.by_message[after as usize])
         else {
@@ -99,7 +101,7 @@ impl OffsetIndex {
     }
 }
 
-/// What an operation says of a message at a place, in words.
+/// Describes the send or poll that reported an entry.
 pub(super) fn describe(traffic: &Traffic<'_>, entry: LogEntry) -> String {
     let LogEntry { offset, message, reported_by, .. } = entry;
     let txn: &Txn = &traffic.txns[reported_by as usize];
@@ -109,7 +111,7 @@ pub(super) fn describe(traffic: &Traffic<'_>, entry: LogEntry) -> String {
     format!("#{} {action} at offset {offset}", txn.index)
 }
 
-/// The numbers of all messages.
+/// Returns the IDs of all messages.
 pub(super) fn message_ids(traffic: &Traffic<'_>) -> std::ops::Range<u32> {
     0..next_id(traffic.messages.len())
 }

@@ -1,7 +1,8 @@
-//! Whether sends and polls go forward in their logs: within one operation, and from one operation of a process to the next.
+//! Checks that sends and polls move forward in their logs, both within an operation and between consecutive operations
+//! of a process.
 //!
-//! A consumer goes on where the last answered operation left it; one that failed, or was not answered, is taken back. Who
-//! assigns other keys to itself forgets where it was in those that it gives up.
+//! A consumer resumes where its last successful operation ended. Polls in failed or indeterminate operations are rolled
+//! back. A consumer that reassigns its keys loses its position in the keys that it drops.
 
 use std::collections::BTreeMap;
 
@@ -11,29 +12,29 @@ use super::Findings;
 use super::offsets::{LogEntry, OffsetIndex, Succession, describe};
 use super::traffic::{MessageRef, Traffic, Txn};
 
-/// The last message of each log, and the operation that it is of.
+/// Maps each log's key to its last `(message, transaction)`.
 type LastMessages = BTreeMap<u32, (u32, u32)>;
 
-/// A message and the one before it, each with its operation.
+/// Two consecutive messages, each as `(message, transaction)`.
 #[derive(Clone, Copy)]
 struct MessagePair {
     before: (u32, u32),
     after: (u32, u32),
 }
 
-/// The names of what can be wrong between two messages.
+/// The anomaly names for skipping messages and for moving backward. `skip` is `None` if skipping is legal.
 struct AnomalyNames {
     skip: Option<&'static str>,
     backward: &'static str,
 }
 
 const WITHIN_POLLS: AnomalyNames = AnomalyNames { skip: Some("int-poll-skip"), backward: "int-nonmonotonic-poll" };
-// what others send at the same time comes between
+// Sends may skip offsets, because concurrent sends from other processes can come in between.
 const WITHIN_SENDS: AnomalyNames = AnomalyNames { skip: None, backward: "int-nonmonotonic-send" };
 const BETWEEN_POLLS: AnomalyNames = AnomalyNames { skip: Some("poll-skip"), backward: "nonmonotonic-poll" };
 const BETWEEN_SENDS: AnomalyNames = AnomalyNames { skip: None, backward: "nonmonotonic-send" };
 
-/// Looks at every two neighbouring messages of one operation.
+/// Checks each pair of consecutive messages within an operation.
 pub(super) fn check_within_operations(traffic: &Traffic<'_>, offsets: &OffsetIndex, findings: &mut Findings) {
     for (txn_id, txn) in (0..).zip(&traffic.txns) {
         for (mentions, names) in [(&txn.polls, WITHIN_POLLS), (&txn.sends, WITHIN_SENDS)] {
@@ -49,15 +50,15 @@ pub(super) fn check_within_operations(traffic: &Traffic<'_>, offsets: &OffsetInd
     }
 }
 
-/// What a process did last.
+/// The last messages that a process polled and sent.
 #[derive(Default)]
 struct Consumer {
     last_polled: LastMessages,
     last_sent: LastMessages,
 }
 
-/// Looks at the end of each operation and the beginning of the next of the same process. Of a consumer whose keys the
-/// system chooses nothing is expected.
+/// Checks that each operation continues where the same process's previous operation ended. Polls are not checked if the
+/// system assigns the keys (`system_assigns_keys`).
 pub(super) fn check_between_operations(
     traffic: &Traffic<'_>,
     offsets: &OffsetIndex,
@@ -106,7 +107,7 @@ impl Consumer {
     }
 }
 
-/// The first message of each log.
+/// Returns the first message in `mentions` for each log.
 fn first_message_per_log(traffic: &Traffic<'_>, mentions: &[MessageRef]) -> BTreeMap<u32, u32> {
     let mut first_messages = BTreeMap::new();
     for mention in mentions {
@@ -132,7 +133,8 @@ fn check_pair(
     }
 }
 
-/// `skipped` is a place that was skipped; without one, the later message is not behind the earlier.
+/// Builds the evidence for a pair. `skipped` is the entry that was skipped. If it is `None`, the second message repeats
+/// or precedes the first.
 fn order_evidence(
     traffic: &Traffic<'_>,
     offsets: &OffsetIndex,

@@ -1,10 +1,10 @@
-//! Each anomaly on both sides of the line, on logs drawn by hand.
+//! Tests each anomaly with a valid and an invalid handwritten history.
 
 use super::*;
 use crate::history::notation::{anomalies, parse_history};
 
-/// One operation a line, done at once: `process f asked => answered`, and `!` or `?` before the answer if it failed or if
-/// nobody knows how it ended.
+/// Expands a shorthand into a history of sequential operations. Each line is `process f request => response`. A `!`
+/// before the response marks a failure, and a `?` marks an unknown outcome.
 fn expand_shorthand(operations: &str) -> String {
     let line = |line: &str| {
         let (invocation, response) = line.split_once(" => ").unwrap_or((line, ""));
@@ -27,7 +27,7 @@ fn check(operations: &str, expected: &str) {
     assert_eq!(actual, expected, "{operations}");
 }
 
-/// `a`, `b` and `c` at the offsets 0, 1 and 3 of `x`.
+/// Sends `a`, `b` and `c` to offsets 0, 1 and 3 of log `x`.
 const SENT: &str = "0 send [[send x a] [send x b] [send x c]] => [[send x [0 a]] [send x [1 b]] [send x [3 c]]]\n";
 
 fn check_after_sending(operations: &str, expected: &str) {

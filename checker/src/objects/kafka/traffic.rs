@@ -1,6 +1,8 @@
-//! What was sent to and polled from each log, out of Jepsen's operations: `send`, `poll` and `txn` hold micro-operations
-//! `[send key value]`, answered as `[send key [offset value]]`, and `[poll]`, answered as
-//! `[poll {key [[offset value] …]}]`; `assign` and `subscribe` name the keys that a consumer follows from then on.
+//! Parses Jepsen's Kafka operations into the messages that were sent to and polled from each log.
+//!
+//! `send`, `poll` and `txn` contain micro-operations. `[send key value]` completes as `[send key [offset value]]`, and
+//! `[poll]` completes as `[poll {key [[offset value] …]}]`. `assign` and `subscribe` list the keys that the consumer
+//! reads from then on.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,54 +10,55 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::history::Operation;
 use crate::{History, Kind, Value};
 
-/// The operations whose values are micro-operations.
+/// The names of the operations whose value is a list of micro-operations.
 const TRANSACTIONS: [&str; 3] = ["send", "poll", "txn"];
 
-/// A message as an operation speaks of it.
+/// A reference to a message in a send or a poll.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MessageRef {
-    /// By [`Traffic::messages`].
+    /// An index into [`Traffic::messages`].
     pub(super) message: u32,
-    /// Where it is in its log, if that was said.
+    /// The message's offset in its log, if the operation reported it.
     pub(super) offset: Option<i64>,
 }
 
-/// One operation.
+/// One operation of the history.
 #[derive(Debug)]
 pub(super) struct Txn {
-    /// The index of its invocation.
+    /// The history index of the invocation.
     pub(super) index: u64,
     pub(super) process: u64,
-    /// The kind of its completion; [`Kind::Info`] if it has none.
+    /// The kind of the completion, or [`Kind::Info`] if the operation never completed.
     pub(super) outcome: Kind,
-    /// Whether it surely took effect: it was answered, or another answer shows something that it sent.
+    /// Whether the operation definitely took effect: it was acknowledged, or a successful poll returned one of its
+    /// messages.
     pub(super) is_committed: bool,
     pub(super) invoked_at: usize,
     pub(super) completed_at: Option<usize>,
-    /// In order, as the polls.
+    /// The sends, in operation order. `polls` is ordered the same way.
     pub(super) sends: Vec<MessageRef>,
     pub(super) polls: Vec<MessageRef>,
-    /// The keys that its consumer follows from now on, if it chooses them.
+    /// The consumer's new set of keys, if this operation is an `assign` or `subscribe`.
     pub(super) assigned_keys: Option<BTreeSet<u32>>,
-    /// The keys that were given to or taken from its consumer meanwhile.
+    /// The keys that were assigned to or revoked from the consumer during this operation.
     pub(super) rebalanced: BTreeSet<u32>,
 }
 
-/// One message: a value under a key.
+/// A message, identified by its key and value.
 #[derive(Debug)]
 pub(super) struct Message<'h> {
-    /// By [`Traffic::keys`].
+    /// An index into [`Traffic::keys`].
     pub(super) key: u32,
     pub(super) value: &'h Value,
-    /// The operations that sent it, one unless a value was sent again.
+    /// The operations that sent the message. There are several only if the value was sent more than once.
     pub(super) senders: Vec<u32>,
-    /// The first answered operation that polled it.
+    /// The first successful operation that polled the message.
     pub(super) first_ok_poll: Option<u32>,
-    /// The first operation that polled it, however it ended.
+    /// The first operation that polled the message, regardless of its outcome.
     pub(super) first_poll: Option<u32>,
 }
 
-/// All operations of a history in the order of their invocations, and what they are about.
+/// All operations of a history in invocation order, with their messages and keys.
 #[derive(Debug, Default)]
 pub(super) struct Traffic<'h> {
     pub(super) txns: Vec<Txn>,
@@ -70,13 +73,13 @@ struct IdTables<'h> {
     messages: BTreeMap<(u32, &'h Value), u32>,
 }
 
-/// The next number of a thing that there are as many of.
+/// Converts a collection's length to the ID of its next element.
 pub(super) fn next_id(count: usize) -> u32 {
     u32::try_from(count).expect("a history in memory has fewer than 2^32 messages")
 }
 
 impl<'h> Traffic<'h> {
-    /// Reads `history`; an `Err` names the first operation that can't be read: what it polled is nobody's to guess.
+    /// Parses `history`. Fails on the first malformed operation, because the messages that it polled are then unknown.
     pub(super) fn from_history(history: &'h History) -> Result<Traffic<'h>, String> {
         let mut traffic = Traffic::default();
         for operation in history.operations().map_err(|error| error.to_string())? {
@@ -92,7 +95,7 @@ impl<'h> Traffic<'h> {
 
     fn push(&mut self, operation: &Operation<'h>) -> Result<(), String> {
         let outcome = operation.completion.map_or(Kind::Info, |event| event.kind);
-        // who was not answered may have been given nothing, not even what was asked
+        // An unacknowledged operation may complete without a value, not even an echo of the request.
         let response = operation.completion.map(|event| &event.value).filter(|value| value.as_list().is_some());
         let value = response.unwrap_or(&operation.invocation.value);
         let mut txn = Txn {
@@ -119,7 +122,7 @@ impl<'h> Traffic<'h> {
         Ok(())
     }
 
-    /// Adds one micro-operation; `None` if it is none.
+    /// Adds one micro-operation to `txn`. Returns `None` if `item` is not a valid micro-operation.
     fn add_micro_op(&mut self, item: &'h Value, txn: &mut Txn) -> Option<()> {
         match item.as_list()? {
             [f, key, value] if f.as_text()? == "send" => {
@@ -159,7 +162,8 @@ impl<'h> Traffic<'h> {
         }
     }
 
-    /// The number of a key. JSON has only strings as the keys of a map, so that `"0"` is 0.
+    /// Returns the ID of a key, assigning an ID if necessary. JSON map keys are always strings, so `"0"` is treated as
+    /// `0`.
     fn key(&mut self, key: &Value) -> u32 {
         let integer = key.as_text().and_then(|text| Some((text, text.parse::<i64>().ok()?)));
         let integer = integer.filter(|(text, integer)| integer.to_string() == *text);
@@ -182,28 +186,28 @@ impl<'h> Traffic<'h> {
         id
     }
 
-    /// An answered operation that polled something that `txn` sent.
+    /// Returns a successful operation that polled one of the messages that `txn` sent.
     pub(super) fn find_poller(&self, txn: &Txn) -> Option<u32> {
         txn.sends.iter().find_map(|sent| self.messages[sent.message as usize].first_ok_poll)
     }
 
-    /// The index by which evidence names an operation.
+    /// Returns the history index that identifies a transaction in evidence.
     pub(super) fn index(&self, txn: u32) -> u64 {
         self.txns[txn as usize].index
     }
 
-    /// The key of a message, for a reader.
+    /// Returns the key of the log that contains a message.
     pub(super) fn log(&self, message: u32) -> &Value {
         &self.keys[self.messages[message as usize].key as usize]
     }
 
-    /// The value of a message.
+    /// Returns the value of a message.
     pub(super) fn value(&self, message: u32) -> &'h Value {
         self.messages[message as usize].value
     }
 }
 
-/// A message with its offset, which may not be known.
+/// Parses `[offset value]`, where the offset may be nil.
 fn parse_offset_and_value(value: &Value) -> Option<(Option<i64>, &Value)> {
     match value.as_list()? {
         [Value::Int(offset), value] => Some((Some(*offset), value)),

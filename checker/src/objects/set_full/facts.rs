@@ -1,7 +1,7 @@
-//! What the adds and the reads of a set say of each element: a few numbers, however many reads show it.
+//! Summarizes the adds and reads of each set element in constant space, regardless of the number of reads.
 //!
-//! Positions are those of events in the history; ranks are those of reads among the answered reads of the set, in the order
-//! of their invocations.
+//! A *position* is the index of an event in the history. A *rank* is the index of a read among the set's successful
+//! reads, in invocation order.
 
 use hashbrown::HashMap;
 
@@ -9,25 +9,26 @@ use crate::Value;
 use crate::hash::BuildWordHasher;
 use crate::history::{NO_POSITION, Span};
 
-/// No position, no rank.
+/// Marks an absent position or rank.
 pub(super) const NONE: u32 = NO_POSITION;
 
-/// What is known of one element.
+/// A summary of the adds and reads of one element.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ElementStats {
-    /// The invocation of its first add.
+    /// The position of the first add's invocation.
     pub(super) added_at: u32,
-    /// Whether some add of it was acknowledged, and whether some may have taken effect.
+    /// Whether any add was acknowledged. `may_be_present` is set if any add may have taken effect.
     pub(super) acknowledged: bool,
     pub(super) may_be_present: bool,
-    /// Of the acknowledged adds and the reads that show it, the one that completed first.
+    /// The acknowledged add, or the read that returned the element, that completed first.
     pub(super) known_by: Span,
-    /// The last read that shows it, and the first of the unbroken row of such reads up to that one.
+    /// The rank of the last read that returned the element. Every read from rank `present_since` through this rank
+    /// returned it.
     pub(super) last_present: u32,
     present_since: u32,
-    /// The first read that shows it more than once.
+    /// The rank of the first read that returned the element more than once.
     pub(super) first_duplicate: u32,
-    /// The first read that shows it and was over before anybody tried to add it.
+    /// The rank of the first read that returned the element and completed before any add was invoked.
     pub(super) first_phantom: u32,
 }
 
@@ -49,7 +50,7 @@ impl ElementStats {
         }
     }
 
-    /// Notes an add; they come in the order of their invocations.
+    /// Records an add. Adds must be recorded in invocation order.
     pub(super) fn record_add(&mut self, span: Span, acknowledged: bool, failed: bool) {
         self.added_at = self.added_at.min(span.invoked_at);
         self.acknowledged |= acknowledged;
@@ -59,7 +60,8 @@ impl ElementStats {
         }
     }
 
-    /// Notes that the read of this rank shows it; ranks ascend, and all adds are noted.
+    /// Records that the read with this rank returned the element. Ranks must ascend, and all adds must already be
+    /// recorded.
     pub(super) fn record_present(&mut self, rank: u32, read: Span) {
         if self.last_present == rank {
             self.first_duplicate = self.first_duplicate.min(rank);
@@ -75,26 +77,26 @@ impl ElementStats {
         }
     }
 
-    /// The last of so many reads that does not show it.
+    /// Returns the rank of the last read that did not return the element, given the total number of reads.
     pub(super) fn last_absent(&self, read_count: usize) -> Option<usize> {
         let last = read_count.checked_sub(1)?;
         if self.last_present as usize == last { (self.present_since as usize).checked_sub(1) } else { Some(last) }
     }
 }
 
-/// The elements of one set and its answered reads.
+/// The elements of one set and its successful reads.
 #[derive(Default)]
 pub(super) struct SetState {
     values: Vec<Value>,
     facts: Vec<ElementStats>,
     pub(super) reads: Vec<Span>,
-    /// The numbers of small whole ones; the others are below.
+    /// The IDs of small non-negative integer elements, indexed by value. All other elements are in `sparse_ids`.
     dense_ids: Vec<u32>,
     sparse_ids: HashMap<Value, u32, BuildWordHasher>,
 }
 
 impl SetState {
-    /// The facts about an element, a new one among them.
+    /// Returns the summary for an element, creating it if the element is new.
     pub(super) fn stats_mut(&mut self, element: &Value) -> &mut ElementStats {
         let id = self.intern(element);
         &mut self.facts[id as usize]
@@ -114,7 +116,8 @@ impl SetState {
         let new_id = u32::try_from(self.facts.len()).expect("a history has fewer elements than bytes");
         self.values.push(element.clone());
         self.facts.push(ElementStats::EMPTY);
-        // elements are mostly counted up, so the table stays about as long as there are elements
+        // Elements are usually consecutive integers. This limit keeps the table's size proportional to the number of
+        // elements.
         match dense_index.filter(|n| *n < 2 * self.facts.len() + 1024) {
             Some(n) => {
                 if n >= self.dense_ids.len() {
@@ -127,7 +130,7 @@ impl SetState {
         new_id
     }
 
-    /// Notes a read that shows these elements.
+    /// Records a read that returned the elements in `elements`.
     pub(super) fn read<'v>(&mut self, read: Span, elements: impl IntoIterator<Item = &'v Value>) {
         let rank = u32::try_from(self.reads.len()).expect("fewer reads than events");
         self.reads.push(read);
@@ -136,7 +139,7 @@ impl SetState {
         }
     }
 
-    /// Each element with its facts, in order.
+    /// Returns each element with its summary, sorted by element.
     pub(super) fn sorted(&self) -> Vec<(&Value, &ElementStats)> {
         let mut sorted: Vec<_> = self.values.iter().zip(&self.facts).collect();
         sorted.sort_unstable_by_key(|(element, _)| *element);

@@ -1,4 +1,4 @@
-//! The fates of elements against their definition, derived from a list of all reads that show an element, on random histories.
+//! Compares element outcomes with a direct implementation of their definitions, on random histories.
 
 use std::fmt::Write;
 
@@ -8,7 +8,8 @@ use crate::history::notation::parse_history;
 use crate::history::random::{SplitMix, history_count};
 use crate::{History, Outcome, Value};
 
-/// Adds of a few elements, some of them again and again, and reads that show any of them or a stranger.
+/// Generates a history that adds a few elements, some repeatedly. Reads return random elements, including some that
+/// were never added.
 fn random_history(seed: u64) -> History {
     let mut rng = SplitMix(seed);
     let mut lines = String::new();
@@ -27,7 +28,7 @@ fn random_history(seed: u64) -> History {
                 writeln!(lines, "{process} {outcome} add {element}").unwrap();
             }
             Some((false, _)) => {
-                // mostly what is there, in any order, sometimes twice
+                // Each element is likely to be included, and element 0 can appear twice.
                 let elements: Vec<String> = (0..5).filter(|_| rng.below(3) > 0).map(|n| (n % 4).to_string()).collect();
                 writeln!(lines, "{process} ok read [{}]", elements.join(" ")).unwrap();
             }
@@ -36,8 +37,8 @@ fn random_history(seed: u64) -> History {
     parse_history(&lines)
 }
 
-/// What the module says of an element, read by read: its fate, the operation that made it known, the last read that misses
-/// it, whether it was stale, and the read that shows it twice.
+/// An element's outcome, the operation that made it known, the last read that missed it, whether it was stale, and the
+/// read that returned it twice.
 type ElementSummary = (ElementOutcome, Option<u64>, Option<u64>, bool, Option<u64>);
 
 fn reference_summary(checker: SetFull, operations: &[Operation<'_>], element: &Value) -> ElementSummary {

@@ -1,4 +1,4 @@
-//! Hand-drawn grow-only sets on both sides of the line.
+//! Tests the `set-full` checker with valid and invalid handwritten histories.
 
 use super::*;
 use crate::history::notation::{anomalies, parse_history};

@@ -1,23 +1,23 @@
-//! An order of the writes of one key, as constraints: each says of two writes which is the older, and why.
+//! Ordering constraints between the writes to one key, and cycle detection for those constraints.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use super::view::RequiredWrite;
 
-/// Why one write is older than another. Numbers are places among all accesses.
+/// The reason that one write is older than another. Accesses are identified by their positions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EdgeReason {
-    /// One process made them in this order.
+    /// The same process performed both writes, in this order.
     ProcessOrder,
-    /// The later one replaced the older.
+    /// The later write replaced the older write.
     Replaced,
-    /// The process of the later one had seen the older in this read.
+    /// The later write's process had already observed the older write in this read.
     ReadBefore { read: usize },
-    /// This read had to include the older one and shows the later.
+    /// This read had to include the older write, and it returned the later write.
     ObservedByRead { read: usize, requirement: RequiredWrite },
 }
 
-/// `from` is older than `to`.
+/// A constraint that the write `from` is older than the write `to`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Edge {
     pub(super) from: usize,
@@ -25,7 +25,7 @@ pub(super) struct Edge {
     pub(super) reason: EdgeReason,
 }
 
-/// A shortest cycle, if the constraints can't all be kept.
+/// Returns a shortest cycle, or `None` if all constraints can be satisfied.
 pub(super) fn shortest_cycle(edges: &[Edge]) -> Option<Vec<Edge>> {
     let mut outgoing: BTreeMap<usize, Vec<&Edge>> = BTreeMap::new();
     for edge in edges {
@@ -43,7 +43,8 @@ pub(super) fn shortest_cycle(edges: &[Edge]) -> Option<Vec<Edge>> {
     best
 }
 
-/// What is left after taking away, again and again, the writes that nothing left is older than (Kahn 1962).
+/// Repeatedly removes the writes that have no predecessor (Kahn 1962). Returns the remaining writes with their
+/// in-degrees.
 fn remove_acyclic_writes(edges: &[Edge], outgoing: &BTreeMap<usize, Vec<&Edge>>) -> BTreeMap<usize, usize> {
     let mut in_degree: BTreeMap<usize, usize> = edges.iter().map(|edge| (edge.from, 0)).collect();
     for edge in edges {
@@ -63,7 +64,7 @@ fn remove_acyclic_writes(edges: &[Edge], outgoing: &BTreeMap<usize, Vec<&Edge>>)
     in_degree
 }
 
-/// A shortest way from a write back to itself, among `remaining`.
+/// Returns a shortest path from `start` back to itself, using only the writes in `remaining`.
 fn shortest_cycle_through(
     start: usize,
     outgoing: &BTreeMap<usize, Vec<&Edge>>,

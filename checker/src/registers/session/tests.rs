@@ -1,11 +1,12 @@
-//! Hand-drawn sessions on both sides of the line, and random ones against the definition.
+//! Tests for the session guarantee checker: hand-written valid and invalid histories, and random histories compared
+//! with a brute-force check.
 
 use super::*;
 use crate::history::notation::{anomalies, expand_register_ops, parse_history};
 use crate::history::random;
 use crate::registers::access::{decode_accesses, drop_unobserved_writes, find_source_writes};
 
-/// The guarantees that are broken, as `ryw mr mw wfr`.
+/// Returns the violated guarantees as a space-separated subset of `ryw mr mw wfr`.
 fn violated_guarantees(operations: &str) -> String {
     let history = parse_history(&expand_register_ops(operations));
     let is_violated = |guarantee: &&(Guarantee, &str)| Session::new(guarantee.0).check(&history).is_invalid();
@@ -27,9 +28,9 @@ fn monotonic_reads_rejects_a_return_to_an_older_value() {
     assert_eq!(violated_guarantees("1wx1 1wx2 2rx1 2rx2"), "");
     assert_eq!(violated_guarantees("1wx1 1wx2 2rx2 2rx1"), "mr");
     assert_eq!(violated_guarantees("1wx1 2rx1 2rx0"), "mr");
-    // whichever of two writes is the older, there and back again is back once
+    // Reading 1, 2, 1 goes backward once, regardless of which write is older.
     assert_eq!(violated_guarantees("1wx1 2wx2 3rx1 3rx2 3rx1"), "mr");
-    // two processes may differ, as in causal memory
+    // Two processes may see concurrent writes in different orders, as in causal memory.
     assert_eq!(violated_guarantees("1wx1 2wx2 3rx1 3rx2 4rx2 4rx1"), "");
 }
 
@@ -98,7 +99,8 @@ fn evidence_lists_the_reads_and_the_required_writes() {
     );
 }
 
-/// A history as the definition speaks of it. Numbers are places among all accesses.
+/// A brute-force check of a session guarantee that follows its definition directly. Accesses are identified by their
+/// index in `accesses`.
 struct BruteForce<'a, 'h> {
     accesses: &'a [Access<'h>],
     sources: &'a [Option<usize>],
@@ -116,7 +118,7 @@ impl BruteForce<'_, '_> {
             .collect()
     }
 
-    /// The writes that a read must include.
+    /// Returns the writes that must be visible to `read`.
     fn required_writes(&self, read: usize) -> Vec<usize> {
         let observed_writes = || self.earlier_in_session(read).chain([read]).filter_map(|index| self.sources[index]);
         match self.guarantee {
@@ -149,7 +151,8 @@ impl BruteForce<'_, '_> {
         }
     }
 
-    /// Whether the order keeps what everybody keeps.
+    /// Returns whether `order`, an order of the writes to one key, satisfies the constraints that apply to every
+    /// process.
     fn satisfies_shared_constraints(&self, order: &[usize]) -> bool {
         let is_older = |a: usize, b: usize| {
             order.iter().position(|&index| index == a) < order.iter().position(|&index| index == b)
@@ -183,7 +186,7 @@ impl BruteForce<'_, '_> {
                 let position_of = |write: usize| order.iter().position(|&access| access == write);
                 let is_consistent = |&read: &usize| {
                     let matches_key = |write: &usize| self.accesses[*write].key == access.key;
-                    // None, the initial value, is older than every place
+                    // `None` represents the initial value, and compares as older than every write.
                     let observed_position = self.sources[read].and_then(position_of);
                     self.required_writes(read)
                         .into_iter()
@@ -196,7 +199,7 @@ impl BruteForce<'_, '_> {
     }
 }
 
-/// Whether any order of `rest` behind the first `fixed_len` passes.
+/// Returns whether `predicate` accepts any permutation of `items` that leaves the first `fixed_len` elements in place.
 fn any_permutation(items: &mut Vec<usize>, fixed_len: usize, predicate: &mut dyn FnMut(&[usize]) -> bool) -> bool {
     if fixed_len == items.len() {
         return predicate(items);

@@ -1,4 +1,5 @@
-//! What each process must include in its reads, and whether one order of every key's writes allows what it saw.
+//! Tracks the writes that must be visible to each process, and checks that some order of each key's writes explains
+//! that process's reads.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,26 +9,26 @@ use crate::limits::Budget;
 use crate::registers::access::Access;
 use crate::{Cause, Value};
 
-/// A write that a process must include from now on. Numbers are places among all accesses.
+/// A write that must be visible to all later reads of a process. The fields are indices into the list of all accesses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct RequiredWrite {
     pub(super) write: usize,
-    /// The process's own access since which it must.
+    /// The access of this process that created the requirement.
     pub(super) since: usize,
-    /// The write that this access showed, where that is another one.
+    /// The write whose visibility implies that `write` is visible too, or `None` if the requirement is direct.
     pub(super) through: Option<usize>,
 }
 
-/// Why a guarantee does not hold.
+/// The way in which a session guarantee is violated.
 pub(super) enum Violation {
-    /// A read shows the initial value and had to include a write.
+    /// A read returned the initial value, although a write had to be visible to it.
     ReadInitialValue { read: usize, required: RequiredWrite },
-    /// Writes would be older than themselves.
+    /// The ordering constraints on a key's writes form a cycle.
     Cycle(Vec<Edge>),
 }
 
 impl Violation {
-    /// The accesses that it speaks of.
+    /// Returns the indices of the accesses that are involved in the violation.
     pub(super) fn operations(&self) -> Vec<usize> {
         let involved_accesses = |read: usize, required: &RequiredWrite| {
             let indices = [Some(read), Some(required.write), Some(required.since), required.through];
@@ -47,46 +48,49 @@ impl Violation {
     }
 }
 
-/// The answer about all processes.
+/// The result of checking a guarantee for all processes.
 pub(super) enum CheckResult {
     Satisfied {
-        /// Whether any read had to include anything.
+        /// Whether at least one read was required to see a write. If not, the result is vacuous.
         tested: bool,
     },
     Violated(Violation),
     Unknown(Cause),
 }
 
-/// The bound that is passed with so many pairs compared, those of one process among them.
+/// Returns the resource limit that has been exceeded, if any. `total_pairs` is the total number of version pairs
+/// compared so far, and `process_pairs` is the current process's share of them.
 fn exceeded_limit(budget: &Budget, total_pairs: usize, process_pairs: usize) -> Option<Cause> {
     let max_states = budget.limits.states;
     let state_limit_exceeded = (total_pairs as u64 > max_states).then_some(Cause::States(max_states));
-    // each is an edge, in a vector that grows by doubling and once more in the search for a cycle
+    // Each pair becomes an edge. The factor of 4 covers the vector's growth by doubling, and the copy made for the
+    // cycle search.
     state_limit_exceeded
         .or_else(|| budget.out_of_memory(4 * process_pairs * size_of::<Edge>()))
         .or_else(|| budget.out_of_time())
 }
 
-/// A history of registers, process by process.
+/// A register history grouped by process.
 pub(super) struct Sessions<'a, 'h> {
     accesses: &'a [Access<'h>],
     sources: &'a [Option<usize>],
     guarantee: Guarantee,
     processes: BTreeMap<usize, Vec<usize>>,
-    /// The place of each access in its process.
+    /// The position of each access within its process.
     position_in_process: Vec<usize>,
-    /// What orders the writes of each key for everybody.
+    /// The ordering constraints on each key's writes that apply to every process.
     shared_edges: BTreeMap<&'h Value, Vec<Edge>>,
 }
 
-/// One process, as far as it came.
+/// The state of one process after the accesses that have been checked so far.
 #[derive(Default)]
 struct View<'h> {
+    /// The writes that must be visible to the process, by key.
     required: BTreeMap<&'h Value, Vec<RequiredWrite>>,
     required_indices: BTreeSet<usize>,
-    /// How far into each process's past it must look.
+    /// For each process, the number of its accesses that have already been scanned for required writes.
     scanned_len: BTreeMap<usize, usize>,
-    /// What its reads say about the order of the writes of each key.
+    /// The ordering constraints on each key's writes that follow from this process's reads.
     edges: BTreeMap<&'h Value, Vec<Edge>>,
 }
 
@@ -134,7 +138,7 @@ impl<'a, 'h> Sessions<'a, 'h> {
                     if self.guarantee == Guarantee::WritesFollowReads {
                         edges.extend(earlier_reads.remove(access.key).iter().flatten().filter_map(edge_from_read));
                     }
-                    // one that was not answered may take effect after the next
+                    // An indeterminate write may take effect after the process's next write.
                     if !access.is_pending() {
                         last_write.insert(access.key, to);
                     }
@@ -145,7 +149,7 @@ impl<'a, 'h> Sessions<'a, 'h> {
         edges_by_key
     }
 
-    /// Judges process by process; stops at the first that is broken, or at a bound.
+    /// Checks each process in turn. Stops at the first violation, or when a resource limit is exceeded.
     pub(super) fn check(&self, budget: &Budget) -> CheckResult {
         if let Some(edges) = self.shared_edges.values().find_map(|edges| shortest_cycle(edges)) {
             return CheckResult::Violated(Violation::Cycle(edges));
@@ -173,7 +177,7 @@ impl<'a, 'h> Sessions<'a, 'h> {
         CheckResult::Satisfied { tested: pairs > 0 }
     }
 
-    /// The process does its next access; how many pairs of versions that compared.
+    /// Advances `view` past the access at `index`, and returns the number of version pairs that were compared.
     fn apply_access(&self, view: &mut View<'h>, index: usize) -> Result<usize, Violation> {
         let access = &self.accesses[index];
         let pair_count = if access.observed().is_some() { self.apply_read(view, index)? } else { 0 };
@@ -212,13 +216,15 @@ impl<'a, 'h> Sessions<'a, 'h> {
         Ok(required.len())
     }
 
-    /// What the writer of `observed_write` had done before.
+    /// Adds the writes that must be visible because the read `since` observed the write `observed_write`. They come
+    /// from the earlier accesses of the writer.
     fn require_predecessors(&self, view: &mut View<'h>, since: usize, observed_write: usize) {
         let mut stack = vec![observed_write];
         while let Some(through) = stack.pop() {
             let process = self.accesses[through].incarnation;
             let from = view.scanned_len.get(&process).copied().unwrap_or(0);
-            // a compare-and-set has seen what it replaced
+            // The range includes the write itself for writes-follow-reads, because a compare-and-set also reads the
+            // value that it replaces.
             let to = self.position_in_process[through] + usize::from(self.guarantee == Guarantee::WritesFollowReads);
             view.scanned_len.insert(process, from.max(to));
             for &index in self.processes[&process].get(from..to).into_iter().flatten() {

@@ -1,4 +1,5 @@
-//! Hand-drawn timelines on both sides of the line, and random ones against the definition.
+//! Tests for the timeline checker: hand-written valid and invalid histories, and random histories compared with a
+//! brute-force check.
 
 use std::fmt::Write;
 
@@ -42,21 +43,21 @@ const OBSERVED_INDETERMINATE_WRITE: &str = "1 invoke write x=1\n1 info write x=1
 
 #[test]
 fn a_read_proves_that_an_indeterminate_write_took_effect() {
-    // what is written later stays, although the first write was never answered
+    // The later write must win, even though the outcome of the first write is unknown.
     let overwritten = format!("{OBSERVED_INDETERMINATE_WRITE}2 invoke write x=2\n2 ok write x=2\n");
     let read = |value: &str| format!("3 invoke read x=nil\n3 ok read x={value}");
     assert_eq!(check(&format!("{overwritten}{}", read("2"))), "valid");
     assert_eq!(check(&format!("{overwritten}{}", read("1"))), "stale-read");
-    // without the early read the write may come last
+    // If no early read observes the indeterminate write, that write may take effect last.
     let unobserved_write = "1 invoke write x=1\n1 info write x=1\n2 invoke read x=nil\n2 ok read x=nil\n";
     assert_eq!(check(&format!("{unobserved_write}2 invoke write x=2\n2 ok write x=2\n{}", read("1"))), "valid");
-    // answers to writes agree, whoever is asked
+    // Responses to writes must reflect the latest state, no matter which node handles them.
     assert_eq!(check(&format!("{OBSERVED_INDETERMINATE_WRITE}2 invoke claim x=2\n2 ok claim x=2")), "stale-read");
     assert_eq!(
         check(&format!("{OBSERVED_INDETERMINATE_WRITE}2 invoke claim x=2\n2 ok claim x={{refused 1}}")),
         "valid"
     );
-    // a copy may be old, and older than another
+    // A replica may be stale, and may lag behind another replica.
     assert_eq!(
         check(&format!("{OBSERVED_INDETERMINATE_WRITE}2 invoke read x=nil\n2 ok read x=nil\n{}", read("1"))),
         "valid"
@@ -86,10 +87,11 @@ fn a_read_may_observe_either_of_two_equal_writes() {
     assert_eq!(check(&format!("{duplicate_writes}{overwrite_and_read}nil")), "stale-read");
 }
 
-/// What the definition says: the writes and the reads after the quiet period have one order, an operation that ended before
-/// another began comes first, and an early read shows the state at its own place in it, or any before.
+/// A brute-force check that follows the definition of timeline consistency directly. All operations must fit into a
+/// single order that respects real time. An early read may return the state at its own position in that order, or any
+/// earlier state.
 struct BruteForce<'a, 'h> {
-    /// Each with its place and its answer's, and whether it is an early read.
+    /// Each entry is `(access, invocation position, completion position, is an early read)`.
     accesses: &'a [(Access<'h>, usize, usize, bool)],
 }
 
@@ -120,7 +122,7 @@ impl BruteForce<'_, '_> {
     }
 }
 
-/// Overlapping operations on a register, most values written once.
+/// Generates a history of concurrent operations on one register. Most values are written only once.
 fn random_concurrent_history(seed: u64) -> String {
     let mut rng = SplitMix(seed);
     let (mut lines, mut in_flight): (String, [Option<(&str, String)>; 3]) = (String::new(), Default::default());

@@ -88,9 +88,9 @@ struct AcknowledgedWrite {
 /// The writes to one key.
 struct Writes<'h> {
     object: ObjectKind,
-    /// Sorted by completion.
+    /// The acknowledged writes, sorted by completion index.
     acknowledged: Vec<AcknowledgedWrite>,
-    /// For each value of a register, the last position at which a write of that value can have taken effect.
+    /// For each register value, the last history index at which a write of that value could have taken effect.
     last_effect_index: BTreeMap<&'h Value, usize>,
 }
 
@@ -125,8 +125,10 @@ impl<'h> Writes<'h> {
         &self.acknowledged[..self.acknowledged.partition_point(|write| write.completed_at < position)]
     }
 
-    /// Returns the position from which any new write overwrites `value`. A value that was never written has no such
-    /// position, unless it is the initial value: reading it is a different anomaly, which the checkers report.
+    /// Returns the history index from which any newly invoked write overwrites `value`.
+    ///
+    /// Returns `usize::MAX` for a value that was never written, other than the initial value. Reading such a value is a
+    /// different anomaly, which the checkers report.
     fn overwritten_from(&self, value: &Value) -> usize {
         self.last_effect_index.get(value).copied().unwrap_or(if value.is_nil() { 0 } else { usize::MAX })
     }

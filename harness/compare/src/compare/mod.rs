@@ -59,7 +59,7 @@ impl Settings {
 /// A system to compare.
 #[derive(Clone)]
 pub struct ComparedSystem {
-    /// The heading of its column.
+    /// The heading of the system's column.
     pub label: String,
     /// The system to run.
     pub system: &'static System,
@@ -67,7 +67,7 @@ pub struct ComparedSystem {
     pub registry: Registry,
 }
 
-/// The reason for a run, which decides what is measured in it.
+/// The purpose of a run, which determines the metrics that are taken from it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Purpose {
     /// Measures latency without faults.
@@ -86,7 +86,7 @@ struct PlannedRun {
     /// The settings that `netsplit run` needs to repeat the run.
     config: Config,
     case: Case,
-    /// Whether the run uses the system's first workload, which latency and availability are measured with.
+    /// Whether the run uses the system's first workload. Latency and availability are measured with that workload.
     has_main_workload: bool,
 }
 

@@ -11,7 +11,7 @@ use crate::report::layout::{Page, render_inline_code};
 
 const STYLE: &str = concat!(include_str!("../comparison/summary.css"), include_str!("page.css"));
 
-/// An anomaly as the reader sees it.
+/// An anomaly, formatted for display.
 pub struct Example {
     /// The sentence that describes the anomaly.
     pub description: String,
@@ -21,7 +21,7 @@ pub struct Example {
 
 /// One bar of a chart.
 struct Bar {
-    /// The length, from 0 to 1.
+    /// The bar's length as a fraction of the chart's width, from 0 to 1.
     length: f64,
     label: Entry,
 }

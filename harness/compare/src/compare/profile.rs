@@ -102,12 +102,12 @@ impl Consistency {
     }
 }
 
-/// An anomaly, with what is needed to show it again.
+/// An anomaly and the information needed to reproduce it.
 #[derive(Clone, Debug)]
 pub struct Anomaly {
     /// The checker's name for the anomaly, such as `stale-read`.
     pub name: String,
-    /// The nemesis of the first run that showed it, or `None` for the long partition.
+    /// The nemesis of the first run that had the anomaly, or `None` if that run was the long partition.
     pub nemesis: Option<String>,
     /// How the anomaly relates to the guarantee.
     pub status: Status,
@@ -162,7 +162,7 @@ impl Source {
     }
 }
 
-/// Everything that the comparison shows about one system.
+/// All results that the comparison reports for one system.
 #[derive(Clone)]
 pub struct Profile {
     /// The heading of the system's column.
@@ -181,7 +181,7 @@ pub struct Profile {
     /// The availability during the long partition.
     pub availability: Availability,
     pub(crate) downtime: Option<Downtime>,
-    /// The run without faults.
+    /// The measurements from the run without faults.
     pub(crate) baseline: Aggregate,
     /// The first occurrence of each anomaly.
     pub anomalies: Vec<Anomaly>,

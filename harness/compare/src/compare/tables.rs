@@ -1,4 +1,4 @@
-//! Formats the results of `netsplit compare` as a table for people and as CSV.
+//! Formats the results of `netsplit compare` as a human-readable table and as CSV.
 
 use netsplit_runtime::system::Level;
 
@@ -64,7 +64,7 @@ const METRICS: [Metric<Profile>; 8] = [
     },
 ];
 
-/// Returns the table for people.
+/// Returns the human-readable summary table.
 pub fn summary(profiles: &[Profile]) -> Summary {
     Summary::new(&METRICS, profiles.iter().map(|profile| (profile.label.clone(), profile)))
 }
@@ -143,7 +143,7 @@ fn if_measured(value: u64, total: u64) -> String {
     if total == 0 { String::new() } else { value.to_string() }
 }
 
-/// Returns the table for programs, with one row per system. An empty cell was not measured.
+/// Returns the machine-readable table, with one row per system. An empty cell means that the value was not measured.
 pub fn csv(profiles: &[Profile]) -> Table {
     let mut table = Table::new(&FIELDS.map(|(name, _)| name));
     table.rows = profiles.iter().map(|profile| FIELDS.iter().map(|(_, cell)| cell(profile)).collect()).collect();

@@ -1,4 +1,4 @@
-//! An aggregate of the comparison: one system under one nemesis, all its runs together.
+//! Combines the measurements from all runs of one system under one nemesis.
 
 use std::time::Duration;
 
@@ -9,44 +9,45 @@ use super::measure::{Measurement, Ratio, ServiceStats};
 use super::rungs::ModelResults;
 use crate::judge::signature::Signature;
 
-/// One system under one nemesis.
+/// The combined measurements of one system under one nemesis.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Aggregate {
-    /// The system.
+    /// The name of the system.
     pub system: String,
-    /// The nemesis.
+    /// The name of the nemesis.
     pub nemesis: String,
-    /// What is claimed, and whether that is deliberately too much; `None` if the faults are beyond what it tolerates.
+    /// The consistency model that the system claims, and whether the claim is deliberately too strong. `None` if the
+    /// system does not tolerate these faults.
     pub claim: Option<(Level, bool)>,
-    /// The workloads that were run.
+    /// The names of the workloads that were run.
     pub workloads: Vec<String>,
-    /// Runs that contradict the claim.
+    /// The runs that violated the claimed model, out of all runs.
     pub broken: Ratio,
-    /// The first finding: its workload, seed and signature.
+    /// The workload, seed and signature of the first finding.
     pub first: Option<(String, u64, Signature)>,
-    /// Runs of that workload that show the same.
+    /// The number of runs of the first finding's workload that had the same finding.
     pub alike: u64,
-    /// Runs in which a checker could not decide.
+    /// The number of runs in which a checker reached no conclusion.
     pub unknown: u64,
-    /// Runs whose pass means nothing.
+    /// The runs that tested too little to detect a violation, out of all runs.
     pub vacuous: Ratio,
-    /// The models that held.
+    /// The consistency models that held in the runs.
     pub rungs: ModelResults,
-    /// Lost, of the acknowledged writes.
+    /// The lost writes, out of all acknowledged writes.
     pub lost: Ratio,
-    /// What clients met; the latencies in ascending order.
+    /// The availability and latency that clients observed. The latencies are sorted in ascending order.
     pub service: ServiceStats,
-    /// Runs that converged, and the longest that it took.
+    /// The runs that converged, and the longest time to converge.
     pub converged: (Ratio, Duration),
 }
 
 impl Aggregate {
-    /// An aggregate without runs.
+    /// Creates an empty aggregate.
     pub fn new(system: &str, nemesis: &str) -> Aggregate {
         Aggregate { system: system.into(), nemesis: nemesis.into(), ..Aggregate::default() }
     }
 
-    /// Takes a run in. The workload that comes first stands for what clients meet.
+    /// Adds the measurements of one run. Only runs of the first workload count toward availability and latency.
     pub fn add(&mut self, workload: &str, seed: u64, measure: Measurement) {
         if !self.workloads.iter().any(|existing| existing == workload) {
             self.workloads.push(workload.to_owned());
@@ -72,12 +73,14 @@ impl Aggregate {
         }
     }
 
-    /// Whether it contradicts what is claimed under these faults; what is not claimed is not broken.
+    /// Returns `true` if a run violated the system's claim. A system that makes no claim under these faults cannot
+    /// violate one.
     pub fn violates_claim(&self) -> bool {
         self.claim.is_some() && self.broken.hits > 0
     }
 
-    /// Where the smallest run is that shows what was found first, beside the page; `None` if nothing is claimed here.
+    /// Returns the directory of the first finding's shrunk run, relative to the page. Returns `None` if there is no
+    /// finding or no claim.
     pub fn counterexample_dir(&self) -> Option<String> {
         self.claim?;
         let (_, _, signature) = self.first.as_ref()?;
@@ -94,7 +97,7 @@ impl Aggregate {
         service.latencies.sort_unstable();
     }
 
-    /// The latency that `percent` of the answers did not exceed (nearest rank).
+    /// Returns the given percentile of the response latencies, using the nearest-rank method.
     pub fn latency_percentile(&self, percent: usize) -> Option<Duration> {
         let rank = (self.service.latencies.len() * percent).div_ceil(100);
         self.service.latencies.get(rank.checked_sub(1)?).copied()

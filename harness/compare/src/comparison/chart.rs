@@ -1,13 +1,16 @@
-//! The trade-off, a line a system: while the network is cut, consistency against availability; else, against latency.
+//! Charts the trade-offs, with one row per system: consistency versus availability during partitions, and consistency
+//! versus latency otherwise.
 //!
-//! Source: Abadi, "Consistency Tradeoffs in Modern Distributed Database System Design" (2012), whose name for it is PACELC.
+//! Source: Abadi, "Consistency Tradeoffs in Modern Distributed Database System Design" (2012), which calls this
+//! trade-off PACELC.
 
 use maud::{Markup, html};
 
 use super::aggregate::Aggregate;
 use super::describe::{fraction, to_ms};
 
-/// The models from above, by [`ModelResults::strongest_rank`](super::rungs::ModelResults::strongest_rank).
+/// The consistency models from strongest to weakest, keyed by
+/// [`ModelResults::strongest_rank`](super::rungs::ModelResults::strongest_rank).
 const MODELS: [(u8, &str); 5] = [
     (4, "linearizable"),
     (3, "sequential"),
@@ -25,7 +28,7 @@ pub(super) const PLOT_RIGHT: u32 = PLOT_LEFT + PLOT_WIDTH;
 const SVG_WIDTH: u32 = PLOT_RIGHT + 156;
 pub(super) const ROW_HEIGHT: u32 = 18;
 
-/// What a chart shows of a system: two marks, each from 0 at the left to 1, and both in words.
+/// One system's row in a chart: the positions of two dots, from 0 (left) to 1 (right), and a label with both values.
 struct SystemRow<'a> {
     aggregate: &'a Aggregate,
     filled_dot: f64,
@@ -33,7 +36,7 @@ struct SystemRow<'a> {
     label: String,
 }
 
-/// Both figures without the systems that leave out a rule, and folded with them.
+/// Renders both charts without the buggy variants, followed by a collapsed copy that includes them.
 pub(super) fn charts(aggregates: &[Aggregate]) -> Markup {
     let (buggy, correct): (Vec<&Aggregate>, Vec<&Aggregate>) =
         aggregates.iter().partition(|aggregate| is_buggy_variant(&aggregate.system, aggregates));
@@ -46,7 +49,7 @@ pub(super) fn charts(aggregates: &[Aggregate]) -> Markup {
     }
 }
 
-/// Whether a system keeps no claim that it means: it shows what the rule is for that it lacks.
+/// Returns `true` if the system is a buggy variant, which means that all of its claims are deliberately too strong.
 fn is_buggy_variant(system: &str, aggregates: &[Aggregate]) -> bool {
     let mut claims = aggregates
         .iter()
@@ -56,7 +59,7 @@ fn is_buggy_variant(system: &str, aggregates: &[Aggregate]) -> bool {
     claims.peek().is_some() && claims.all(|(_, is_overclaimed)| is_overclaimed)
 }
 
-/// Both figures; one without runs of its nemesis is left out.
+/// Renders the availability chart and the latency chart. A chart is omitted if its nemesis has no runs.
 fn render_chart_pair(aggregates: &[&Aggregate]) -> Markup {
     let rows_for_nemesis = |nemesis: &str, line: fn(&Aggregate) -> Option<SystemRow<'_>>| -> Vec<SystemRow<'_>> {
         let is_included =
@@ -125,7 +128,7 @@ fn render_chart(title: &str, ticks: &[&str], lines: &[SystemRow<'_>], caption: &
     render_frame(title, ticks, rows.len(), &marks, caption)
 }
 
-/// A figure with so many rows over an axis with these ticks.
+/// Renders the frame of a chart that has `row_count` rows and an axis labeled with `ticks`.
 pub(super) fn render_frame(title: &str, ticks: &[&str], row_count: usize, marks: &Markup, caption: &Markup) -> Markup {
     let bottom = ROW_HEIGHT * u32::try_from(row_count).expect("there are few systems") + ROW_HEIGHT / 2;
     let steps = u32::try_from(ticks.len() - 1).expect("there are few ticks");
@@ -147,9 +150,9 @@ pub(super) fn render_frame(title: &str, ticks: &[&str], row_count: usize, marks:
     }
 }
 
-/// A row of a figure.
+/// A row of a chart.
 enum Row<'a> {
-    /// What follows are the systems that kept this.
+    /// A heading for the systems that satisfied this consistency model.
     Model(&'static str),
     System(&'a SystemRow<'a>),
 }

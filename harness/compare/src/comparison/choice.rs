@@ -124,7 +124,7 @@ pub(super) fn note(aggregates: &[Aggregate]) -> String {
     )
 }
 
-/// Everything that the table shows about one system.
+/// All results that the table reports for one system.
 struct SystemResults {
     system: &'static System,
     unimplemented: &'static [Offer],
@@ -143,7 +143,8 @@ impl SystemResults {
         }
     }
 
-    /// A system that keeps siblings can give the same alias to two clients.
+    /// Reports whether aliases are unique. A system that stores concurrent writes as siblings can give the same alias
+    /// to two clients.
     fn unique_aliases(&self) -> Entry {
         if self.system.offers.contains(&Offer::Siblings) { Entry::new("no", true) } else { self.supports(Offer::Claim) }
     }

@@ -1,4 +1,4 @@
-//! The gallery: for each system and each anomaly of it, one small run that shows it.
+//! Builds the gallery, which has one shrunk run for each combination of system and anomaly.
 
 use super::aggregate::Aggregate;
 use super::{Scope, SweepError};
@@ -13,36 +13,38 @@ use netsplit_campaign::cell::Cell;
 use netsplit_campaign::counterexamples;
 use netsplit_report::table::{Row, Table};
 
-/// The folder of the gallery, beside the page.
+/// The gallery's directory, relative to the comparison page.
 pub const GALLERY_DIR: &str = "gallery";
 
-/// Its name in version 0.1.0.
+/// The name of [`Counterexample`] in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "it is `Counterexample` now")]
 pub type Exhibit = Counterexample;
 
-/// Where a run was found that shows an anomaly, and how often runs of its kind do.
+/// Identifies a run that has an anomaly, and records how often similar runs have it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Counterexample {
-    /// What it shows.
+    /// The signature of the anomaly.
     pub signature: Signature,
-    /// Its workload.
+    /// The name of the run's workload.
     pub workload: String,
-    /// Its nemesis.
+    /// The name of the run's nemesis.
     pub nemesis: String,
-    /// Its seed.
+    /// The run's seed.
     pub seed: u64,
-    /// How many of the runs that differ in their seeds alone show it.
+    /// How often the anomaly occurs among runs that differ only in their seed.
     pub frequency: Frequency,
 }
 
-/// The name of the folder in which an anomaly of a system is shown: the same whatever run was found.
+/// Returns the gallery directory name for a system's anomaly. The name does not depend on which run was found.
 pub fn dir_name(system: &str, anomaly: &str) -> String {
     let sanitize = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
     format!("{system}-{anomaly}").chars().map(sanitize).collect()
 }
 
-/// A counterexample for each system and anomaly that an aggregate found first although something is claimed there. What a system shows
-/// under faults with which it does not promise to live says little of it.
+/// Collects one counterexample per system and anomaly from the first finding of each aggregate.
+///
+/// Aggregates without a claim are skipped, because an anomaly under faults that the system does not tolerate says
+/// little about the system.
 pub fn from_aggregates(aggregates: &[Aggregate], seeds: u64) -> Vec<Counterexample> {
     let mut counterexamples: Vec<Counterexample> = Vec::new();
     for aggregate in aggregates.iter().filter(|aggregate| aggregate.claim.is_some()) {
@@ -63,8 +65,8 @@ pub fn from_aggregates(aggregates: &[Aggregate], seeds: u64) -> Vec<Counterexamp
     counterexamples
 }
 
-/// The planted bugs of these systems, and of their kind, that no counterexample shows yet: they need workloads that the comparison
-/// does not run.
+/// Returns the buggy variants of the systems in `scope` that have no counterexample yet. These bugs need workloads that
+/// the comparison does not run.
 pub fn uncovered_bugs(scope: &Scope, counterexamples: &[Counterexample]) -> Vec<Bug> {
     let has_counterexample = |bug: &Bug| {
         counterexamples
@@ -72,7 +74,7 @@ pub fn uncovered_bugs(scope: &Scope, counterexamples: &[Counterexample]) -> Vec<
             .any(|existing| existing.signature.system == bug.system && bug.is_detected_by(&existing.signature))
     };
     let is_listed = |name| scope.registry.systems().iter().any(|system| system.name == name);
-    // one that no list shows is shown beside the right system
+    // An unlisted variant is in scope if its correct implementation is in scope.
     let is_in_scope = |bug: &&Bug| {
         let listed_system = if is_listed(bug.system) { bug.system } else { bug.twin };
         scope.systems.iter().any(|system| system.name == listed_system)
@@ -80,7 +82,8 @@ pub fn uncovered_bugs(scope: &Scope, counterexamples: &[Counterexample]) -> Vec<
     BUGS.iter().filter(is_in_scope).filter(|bug| !has_counterexample(bug)).copied().collect()
 }
 
-/// The counterexample of a planted bug from what its runs show, in the order of their seeds; `None` if none shows it.
+/// Returns the counterexample for a buggy variant, given the signatures of each of its runs in seed order. Returns
+/// `None` if no run exposed the bug.
 pub fn from_bug_runs(bug: &Bug, runs: &[Vec<Signature>]) -> Option<Counterexample> {
     let (seed, signature) = (0..).zip(runs).find_map(|(seed, run)| Some((seed, bug.find_detection(run)?)))?;
     let matching_runs = runs.iter().filter(|run| run.contains(&signature)).count() as u64;
@@ -94,18 +97,18 @@ pub fn from_bug_runs(bug: &Bug, runs: &[Vec<Signature>]) -> Option<Counterexampl
 }
 
 impl Counterexample {
-    /// The name of its folder.
+    /// Returns the name of the counterexample's gallery directory.
     pub fn dir_name(&self) -> String {
         dir_name(&self.signature.system, &self.signature.anomaly)
     }
 
-    /// The command that makes the runs among which it was found.
+    /// Returns the command that repeats the batch of runs in which the counterexample was found.
     pub fn command(&self, scope: &Scope) -> String {
         let cell = Cell::new(&self.signature.system, &self.workload, &self.nemesis);
         scope.run_params(&cell, 0).command_for(&format!("0..{}", self.frequency.runs))
     }
 
-    /// The smallest run that `max_candidates` candidates lead to.
+    /// Shrinks the counterexample's run, trying at most `max_candidates` candidate plans.
     pub fn shrink(
         &self,
         scope: &Scope,
@@ -133,7 +136,7 @@ const COLUMNS: [&str; 12] = [
     "nodes",
 ];
 
-/// The gallery's own table, for other programs.
+/// Returns the machine-readable table of the gallery.
 pub fn data_table(counterexamples: &[(Counterexample, Size)]) -> Table {
     let mut table = Table::new(&COLUMNS);
     for (counterexample, size) in counterexamples {
@@ -149,7 +152,8 @@ pub fn data_table(counterexamples: &[(Counterexample, Size)]) -> Table {
     table
 }
 
-/// Whether the system of this row promises anything under the faults of its nemesis; an untrusted row is taken at its word.
+/// Returns `true` if the row's system claims any guarantee under the row's nemesis. The row is untrusted, and unknown
+/// names yield `true`.
 fn has_guarantee(row: &Row<'_>, registry: &Registry) -> bool {
     let (Ok(system), Ok(nemeses)) = (registry.system(row.text("system")), registry.nemeses_named(row.text("nemesis")))
     else {
@@ -159,7 +163,7 @@ fn has_guarantee(row: &Row<'_>, registry: &Registry) -> bool {
     system.claim_under(&families).is_some()
 }
 
-/// The same for people, from the table for programs.
+/// Formats the machine-readable gallery table as a Markdown page.
 pub fn markdown(data: &Table, registry: &Registry) -> String {
     let mut table = Table::new(&["Anomaly", "System", "Workload, checker", "Faults", "Shrunk to", "Frequency"]);
     for row in data.rows() {

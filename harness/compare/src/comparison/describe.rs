@@ -1,4 +1,4 @@
-//! The comparison as tables: for people, and for other programs.
+//! Formats the comparison as human-readable and machine-readable tables.
 
 use std::time::Duration;
 
@@ -116,7 +116,7 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
     },
 ];
 
-/// What stands where there is no number.
+/// Returns the placeholder for a cell that has no value.
 fn placeholder() -> String {
     "–".to_owned()
 }
@@ -129,7 +129,7 @@ fn format_claim(claim: Option<(Level, bool)>) -> String {
     }
 }
 
-/// A share as a number; `None` of nothing.
+/// Returns `hits / all` as a fraction, or `None` if `all` is zero.
 pub fn fraction(Ratio { hits, all }: Ratio) -> Option<f64> {
     let to_f64 = |count| f64::from(u32::try_from(count).unwrap_or(u32::MAX));
     (all > 0).then(|| to_f64(hits) / to_f64(all))
@@ -148,7 +148,7 @@ fn format_lost_writes(aggregate: &Aggregate) -> String {
     format!("{} ({:.1}–{:.1}%)", format_share(aggregate.lost), 100.0 * low, 100.0 * high)
 }
 
-/// Milliseconds as a number.
+/// Converts a duration to fractional milliseconds.
 pub fn to_ms(time: Duration) -> f64 {
     time.as_secs_f64() * 1000.0
 }
@@ -170,12 +170,12 @@ fn format_convergence(aggregate: &Aggregate) -> String {
     }
 }
 
-/// Where the report of the counterexample is, beside the page.
+/// Returns the path of a counterexample's HTML report, relative to the page.
 pub fn report_path(counterexample: &str) -> String {
     format!("{counterexample}/report.html")
 }
 
-/// For people: the columns, and a link to the counterexample.
+/// Returns the human-readable table: the detailed columns and a link to each counterexample.
 pub fn display_table(aggregates: &[Aggregate]) -> Table {
     let mut table = Table::from_columns(COLUMNS, aggregates);
     table.head.push("Counterexample".to_owned());
@@ -193,7 +193,7 @@ fn escaped_anomaly(aggregate: &Aggregate) -> String {
     aggregate.first.as_ref().map(|(_, _, signature)| escaped_for_markdown(&signature.anomaly)).unwrap_or_default()
 }
 
-/// A column for programs.
+/// A column of the machine-readable table: its name and the function that formats its cell.
 type Field = (&'static str, fn(&Aggregate) -> String);
 
 const FIELDS: &[Field] = &[
@@ -236,7 +236,8 @@ pub(crate) fn format_number(value: Option<f64>) -> String {
     value.map(|value| format!("{value:.4}")).unwrap_or_default()
 }
 
-/// For other programs: shares from 0 to 1, times in milliseconds, an empty cell is not known.
+/// Returns the machine-readable table. Fractions range from 0 to 1, times are in milliseconds, and an empty cell means
+/// unknown.
 pub fn data_table(aggregates: &[Aggregate]) -> Table {
     let names: Vec<&str> = FIELDS.iter().map(|(name, _)| *name).collect();
     let mut table = Table::new(&names);
@@ -253,7 +254,7 @@ pub fn parse_command(page: &str) -> Option<&str> {
     rest.split_once('`').map(|(command, _)| command)
 }
 
-/// Returns the table for the terminal, which leaves most columns to the files.
+/// Returns the short table for the terminal. The remaining columns appear only in the output files.
 pub fn terminal_table(aggregates: &[Aggregate]) -> Table {
     let mut table = Table::new(&["System", "Faults", "Failed runs", "Lost writes", "Availability"]);
     for aggregate in aggregates {

@@ -1,4 +1,4 @@
-//! Making the gallery: a counterexample for every anomaly, shrunk and written to a folder of its own.
+//! Builds the gallery by shrinking one counterexample per anomaly and writing each to its own directory.
 
 use std::path::Path;
 
@@ -11,8 +11,10 @@ use crate::shrink::{Size, with_experiments};
 use netsplit_campaign::SweepError;
 use netsplit_campaign::jobs::{Jobs, JobsError};
 
-/// Where each anomaly of `aggregates` was found first, and with `include_buggy_variants` where the bugs are that show
-/// an anomaly which no aggregate does, each in the runs that are made for it.
+/// Finds the first counterexample for each anomaly in `aggregates`.
+///
+/// If `include_buggy_variants` is `true`, also runs the buggy variants with their own workloads, and adds those that
+/// produce an anomaly that is not yet covered.
 pub fn find(
     scope: &Scope,
     aggregates: &[Aggregate],
@@ -32,8 +34,8 @@ pub fn find(
     Ok(examples)
 }
 
-/// Writes a small run for each counterexample, found among `max_candidates` candidates, to a folder that has nothing
-/// else then, and says how small each is.
+/// Shrinks each counterexample, trying at most `max_candidates` candidates, and writes it under `dir`. Deletes the
+/// previous contents of `dir`. Returns the size of each shrunk run.
 pub fn write(
     scope: &Scope,
     counterexamples: &[Counterexample],
@@ -53,7 +55,7 @@ pub fn write(
         files.and_then(|files| capsule::write(&dir, &files)).map_err(SweepError::write_error(&dir))?;
         Ok(Size::from_plan(&trial.case))
     })?;
-    // a search that was stopped ends with a run that is larger than it has to be
+    // Interrupted shrinking leaves runs that are larger than necessary, so do not report success.
     if (jobs.stop)() {
         return Err(JobsError::Stopped { done: 0, all: counterexamples.len() as u64 });
     }

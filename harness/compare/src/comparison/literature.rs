@@ -1,31 +1,32 @@
-//! What the literature says of these systems, and whether the comparison says so too. A difference is reported with its reason.
+//! Checks the comparison against published results about these systems, and explains any difference.
 
 #[doc(hidden)]
 pub use crate::compat::in_comparison_literature::*;
 use crate::registry;
 use netsplit_report::table::{Row, Table};
 
-/// Something that is known of a system, read off the rows of the comparison.
+/// A published claim about a system that can be checked against the rows of the comparison.
 pub struct Expectation {
-    /// In a sentence.
+    /// The claim, as a sentence.
     pub says: &'static str,
-    /// Who says it.
+    /// The publication that makes the claim.
     pub source: &'static str,
     system: &'static str,
-    /// Which of the system's rows it is about.
+    /// Selects the rows of the system that the claim applies to.
     applies_to: fn(&Row<'_>) -> bool,
     condition: Condition,
-    /// Why it may not be what the comparison shows; empty if it must be.
+    /// The reason why the comparison may disagree with the claim. Empty if the comparison must agree.
     pub note: &'static str,
 }
 
-/// In how many of the rows it has to be seen.
+/// A predicate that must be true for all relevant rows, or for at least one.
 enum Condition {
     AllRows(fn(&Row<'_>) -> bool),
     AnyRow(fn(&Row<'_>) -> bool),
 }
 
-/// Faults under which the system promises something that it means to keep.
+/// Returns `true` if the system claims a guarantee under the row's faults, and the claim is not deliberately too
+/// strong.
 fn has_sound_claim(row: &Row<'_>) -> bool {
     !row.text("claim").is_empty() && row.text("weakened") == "false"
 }
@@ -35,7 +36,7 @@ fn has_only_families(row: &Row<'_>, allowed: &[&str]) -> bool {
     nemesis.is_some_and(|nemesis| nemesis.families.iter().all(|family| allowed.contains(family)))
 }
 
-/// Cuts, and nothing else.
+/// Returns `true` if the row's only faults are partitions and minority-side availability was measured.
 fn is_partition_only(row: &Row<'_>) -> bool {
     has_only_families(row, &["partition", "flapping"]) && row.number("available_minority").is_some()
 }
@@ -65,7 +66,7 @@ fn minority_is_less_available(row: &Row<'_>) -> bool {
     }
 }
 
-/// What is expected.
+/// The published claims that the comparison is checked against.
 pub const EXPECTATIONS: &[Expectation] = &[
     Expectation {
         says: "A single Redis server that calls fsync before it responds is linearizable",
@@ -149,18 +150,18 @@ pub const EXPECTATIONS: &[Expectation] = &[
     },
 ];
 
-/// An expectation beside the rows of a comparison.
+/// The result of checking one expectation against the rows of a comparison.
 pub struct ExpectationResult {
-    /// What is expected.
+    /// The expectation that was checked.
     pub expectation: &'static Expectation,
-    /// How many rows it is about.
+    /// The number of rows that the expectation applies to.
     pub rows: usize,
-    /// The nemeses under which it is not seen.
+    /// The nemeses of the rows for which the expectation's predicate is false.
     pub differs: Vec<String>,
 }
 
 impl ExpectationResult {
-    /// Whether the comparison says so too; it does if it has no row that could say otherwise.
+    /// Returns `true` if the comparison agrees with the expectation, or if no row applies.
     pub fn is_met(&self) -> bool {
         match self.expectation.condition {
             Condition::AllRows(_) => self.differs.is_empty(),
@@ -168,7 +169,7 @@ impl ExpectationResult {
         }
     }
 
-    /// In a sentence.
+    /// Formats the claim, its source and the result as text.
     pub fn describe(&self) -> String {
         let Expectation { says: claim, source, system, note, .. } = self.expectation;
         let rows = self.rows;
@@ -185,7 +186,7 @@ impl ExpectationResult {
     }
 }
 
-/// Every expectation beside the rows of a comparison, as its table for programs has them.
+/// Checks every expectation against the machine-readable table of a comparison.
 pub fn check_expectations(data: &Table) -> Vec<ExpectationResult> {
     let results = EXPECTATIONS.iter().map(|expectation| {
         let is_relevant = |row: &Row<'_>| row.text("system") == expectation.system && (expectation.applies_to)(row);

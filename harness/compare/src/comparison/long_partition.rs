@@ -22,8 +22,8 @@ pub(crate) const METHOD: &str = "A minority of the nodes (2 of 5) is partitioned
     reach every node. The figure is the share of requests that succeed on the majority side. Requests near the start and \
     the end of the partition are not counted.";
 
-/// Returns the healthy time before and after a partition of this length. Requests within the same time of either end of
-/// the partition are not counted.
+/// Returns the length of the fault-free period before and after a partition that lasts `length_ms`. Requests within
+/// this margin of either end of the partition are not counted.
 fn margin_ms(length_ms: u64) -> u64 {
     (length_ms / 4).min(2000)
 }

@@ -1,4 +1,4 @@
-//! What one run adds to an aggregate of the comparison. The record of the run is dropped when it is measured.
+//! Extracts the measurements that one run contributes to the comparison, so that the run's recording can be dropped.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -19,67 +19,68 @@ use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::plan::{CLIENTS, Plan};
 
-/// So many of so many.
+/// A count of matching items out of a total.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Ratio {
-    /// Of them.
+    /// The number of matching items.
     pub hits: u64,
-    /// In all.
+    /// The total number of items.
     pub all: u64,
 }
 
 impl Ratio {
-    /// Counts one more.
+    /// Counts one item, which matches if `hit` is `true`.
     pub fn record(&mut self, hit: bool) {
         self.hits += u64::from(hit);
         self.all += 1;
     }
 
-    /// Takes another's counts in.
+    /// Adds the counts of `other` to this ratio.
     pub fn add(&mut self, other: Ratio) {
         self.hits += other.hits;
         self.all += other.all;
     }
 }
 
-/// What clients asked for in the main phase, and what became of it.
+/// The availability, latency and traffic of the main phase.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServiceStats {
-    /// Answered, of what was asked.
+    /// The successful requests, out of all requests.
     pub answered: Ratio,
-    /// Of what was asked, during a cut, of a node that reached most of the nodes.
+    /// The success ratio of requests sent during a partition to a node that could reach a majority.
     pub majority: Ratio,
-    /// Of what was asked, during a cut, of a node that did not.
+    /// The success ratio of requests sent during a partition to a node that could not reach a majority.
     pub minority: Ratio,
-    /// How long each answer took.
+    /// The latency of each successful request.
     pub latencies: Vec<Duration>,
-    /// Messages sent in the main phase.
+    /// The number of messages sent during the main phase.
     pub messages: u64,
 }
 
-/// What one run shows.
+/// The measurements from one run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Measurement {
-    /// What is claimed under the faults of the run, and whether that is deliberately too much.
+    /// The consistency model that the system claims under the run's faults, and whether the claim is deliberately too
+    /// strong.
     pub claim: Option<(Level, bool)>,
-    /// What contradicts the claim.
+    /// The signatures of the violations in the run.
     pub signatures: Vec<Signature>,
-    /// Whether a checker could not decide.
+    /// Whether a checker reached no conclusion.
     pub is_unknown: bool,
-    /// Whether a pass means nothing.
+    /// Whether the run tested too little to detect a violation.
     pub is_vacuous: bool,
-    /// How each model fared, the strongest first; empty if the run was not one of registers.
+    /// The result for each consistency model, strongest first. Empty unless the run used a register workload.
     pub rungs: Vec<ModelResult>,
-    /// Lost, of the acknowledged writes; of a run that adds to a set.
+    /// The lost writes, out of all acknowledged writes. Measured only for the set workload.
     pub lost: Ratio,
-    /// What clients met.
+    /// The availability and latency that clients observed.
     pub service: ServiceStats,
-    /// From the heal until every node had answered the same; `None` if that was not seen.
+    /// The time from the end of the faults until all nodes returned the same values, or `None` if they never did.
     pub converged: Option<Duration>,
 }
 
 impl Measurement {
-    /// Measures a run.
+    /// Extracts the measurements from a completed run.
     pub fn from_trial(trial: &Trial) -> Measurement {
         let Trial { case, recording, results } = trial;
         let plan = &case.plan;
@@ -112,8 +113,8 @@ fn is_in_main_phase(plan: &Plan, time: Duration) -> bool {
     (u128::from(plan.start_ms)..u128::from(plan.length_ms)).contains(&time.as_millis())
 }
 
-/// The bounds of the search for each model. They count states and bytes; real time is left out, because a slow machine
-/// must not give another table.
+/// The search limits for each model. Only the state and memory limits are meant to apply. The time limit is effectively
+/// unbounded, because a slow machine must produce the same table.
 const LIMITS: Limits = Limits { states: 300_000, bytes: 256 << 20, time: Duration::from_hours(24) };
 
 fn check_models(plan: &Plan, history: &History) -> Vec<ModelResult> {
@@ -124,9 +125,12 @@ fn check_models(plan: &Plan, history: &History) -> Vec<ModelResult> {
     ladder.rungs.iter().map(|rung| (rung.model.clone(), ModelStatus::from_verdict(&rung.verdict))).collect()
 }
 
-/// Before the main phase each link is created with a url of its own, again and again until that is acknowledged; nobody
-/// else creates any. To create what is there with the same url changes nothing, so that all of it is one write: the
-/// first that was acknowledged, else the first whose end nobody knows. The models of whole histories know writes only.
+/// Rewrites each link's `create` operations as a single `write`, because the whole-history models support only reads
+/// and writes.
+///
+/// Before the main phase, each link is created with a unique URL, and the request is retried until it is acknowledged.
+/// No other client creates links. Repeating a `create` with the same URL changes nothing, so the attempts amount to one
+/// write. The first acknowledged attempt is used, or else the first attempt with an unknown outcome.
 pub(crate) fn with_writes_for_creations(history: &History) -> History {
     let creations: Vec<Operation<'_>> = history.operations().unwrap_or_default();
     let creations = || creations.iter().filter(|operation| operation.f() == "create");
@@ -180,8 +184,10 @@ pub(crate) fn service_stats(plan: &Plan, operations: &[Operation<'_>]) -> Servic
     service
 }
 
-/// Whether `node` reaches more than half of the nodes, itself among them, while one of the faults keeps some nodes apart;
-/// `None` if none does then, or if one keeps the clients from it: what they can't ask says nothing of the system.
+/// Returns whether `node` can reach a majority of the nodes, counting itself, at `time`.
+///
+/// Returns `None` if no partition is active, or if the clients cannot reach `node`. A request that cannot arrive says
+/// nothing about the system.
 fn reaches_majority(plan: &Plan, node: &str, time: Duration) -> Option<bool> {
     let now_ms = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let active_steps = plan.schedule.iter().filter(|step| (step.at_ms..step.ends_ms()).contains(&now_ms));
@@ -202,7 +208,7 @@ fn separates_nodes(plan: &Plan, fault: &Fault) -> bool {
     plan.nodes.iter().any(|node| plan.nodes.iter().any(|peer| is_separated(fault, node, peer)))
 }
 
-/// Whether a fault keeps two hosts apart.
+/// Returns `true` if the fault blocks traffic between two hosts in either direction.
 fn is_separated(fault: &Fault, host_a: &str, host_b: &str) -> bool {
     let hosts = fault.resolve_targets(None);
     fault.blocks(&hosts, host_a, host_b) || fault.blocks(&hosts, host_b, host_a)
@@ -263,7 +269,7 @@ mod tests {
             (None, Some(false)),
             "no client can reach n1"
         );
-        // what is asked shortly before the heal may wait for it, and be answered
+        // Drop requests sent shortly before the partition heals, because they could succeed by waiting.
         for script in &mut case.plan.scripts {
             script.retain(|planned| !(1400..2000).contains(&planned.at_ms));
         }

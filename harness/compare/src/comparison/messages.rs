@@ -1,5 +1,6 @@
-//! What larger clusters send for each operation, when nothing fails. Nodes that all speak with one another send more with every node that
-//! joins, and nobody gets more done by it.
+//! Measures how the number of messages per operation grows with the cluster size, without faults.
+//!
+//! When every node talks to every other node, each added node increases the traffic without increasing the work done.
 
 use maud::{Markup, html};
 
@@ -11,18 +12,19 @@ use netsplit_campaign::cell::{Cell, RunParams, RunSize};
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_report::table::Table;
 
-/// The name of the table beside the comparison.
+/// The file name of the table, in the comparison's directory.
 pub const FILE: &str = "messages.csv";
 
-/// How many nodes.
+/// The cluster sizes to measure.
 pub const NODES: [usize; 3] = [5, 25, 50];
 
-/// How long each run is, in milliseconds of simulated time: what nodes say of themselves, they repeat several times a second.
+/// The length of each run, in milliseconds of simulated time. A short run is enough because nodes repeat their
+/// background messages several times per second.
 const LENGTH_MS: u64 = 5000;
 
 const COLUMNS: [&str; 4] = ["system", "nodes", "operations", "messages"];
 
-/// The runs: each system that keeps a promise, with so many nodes.
+/// Returns one run per cluster size for each system that is not a buggy variant.
 fn plan_runs(scope: &Scope, cluster_sizes: &[usize]) -> Vec<RunParams> {
     let correct_systems = scope.systems.iter().filter(|system| system.claims.iter().any(|claim| !claim.weakened));
     let cells = correct_systems.filter_map(|system| {
@@ -41,7 +43,7 @@ fn plan_runs(scope: &Scope, cluster_sizes: &[usize]) -> Vec<RunParams> {
     cells.flat_map(runs_for_cell).collect()
 }
 
-/// Measures each system of a comparison with so many nodes.
+/// Measures each system in `scope` at each of the given cluster sizes.
 pub fn measure(scope: &Scope, cluster_sizes: &[usize], jobs: &Jobs<'_>) -> Result<Table, JobsError<SweepError>> {
     let runs = plan_runs(scope, cluster_sizes);
     let services = jobs.try_map(&runs, |params| Ok(Measurement::from_trial(&params.run(&scope.registry)?).service))?;
@@ -57,7 +59,7 @@ pub fn measure(scope: &Scope, cluster_sizes: &[usize], jobs: &Jobs<'_>) -> Resul
     Ok(table)
 }
 
-/// A system with its messages for each operation, by the number of its nodes.
+/// A system's messages per operation at each cluster size.
 struct Series {
     system: String,
     messages_per_op: Vec<f64>,
@@ -80,7 +82,7 @@ fn parse_series(table: &Table) -> Vec<Series> {
     all_series
 }
 
-/// The figure; nothing where nothing was measured.
+/// Renders the chart, or nothing if the table is empty.
 pub(super) fn chart(table: &Table) -> Markup {
     let lines = parse_series(table);
     let title = "Messages per operation as the cluster grows";

@@ -1,20 +1,21 @@
-//! The comparison: what every system keeps of its promises, and what that costs, under every family of faults.
+//! Compares the guarantees and the costs of all systems under every fault family.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`measure`] | what one run adds |
-//! | [`rungs`] | the strongest model that held in all runs |
-//! | [`aggregate`] | a system under a nemesis, all its runs together |
-//! | [`counterexamples`], [`gallery`] | a small run for every anomaly |
-//! | [`literature`] | what is known of these systems, beside what the runs show |
-//! | [`describe`], [`stored`] | the columns: as CSV, as Markdown; and the aggregates that a CSV tells of |
-//! | [`messages`] | what larger clusters send for each operation |
-//! | `long_partition` | availability on each side of one long partition |
-//! | `summary` | the side-by-side table, which `netsplit compare` also uses |
-//! | [`choice`], [`page`], [`chart`] | the page, which begins with a choice between six designs |
+//! | [`measure`] | Extracts the measurements from one run. |
+//! | [`rungs`] | Finds the strongest consistency model that held in all runs. |
+//! | [`aggregate`] | Combines the runs of one system under one nemesis. |
+//! | [`counterexamples`], [`gallery`] | Produce a shrunk run for every anomaly. |
+//! | [`literature`] | Checks the results against published claims. |
+//! | [`describe`], [`stored`] | Format the results as CSV and Markdown, and read them back from CSV. |
+//! | [`messages`] | Measures messages per operation in larger clusters. |
+//! | `long_partition` | Measures availability on each side of one long partition. |
+//! | `summary` | Renders the side-by-side table, which `netsplit compare` also uses. |
+//! | [`choice`], [`page`], [`chart`] | Render the HTML page, which starts with a comparison of six designs. |
 //!
-//! Two workloads of each system are run: registers, for the models and for what clients meet, and a set, for lost writes.
-//! All is a function of the seeds: the same bytes with any number of jobs, on any machine.
+//! Each system runs two workloads. A register workload measures consistency, availability and latency, and a set
+//! workload measures lost writes. The output is deterministic: it is the same for any number of jobs and on any
+//! machine.
 
 pub mod aggregate;
 mod chart;
@@ -34,7 +35,7 @@ pub(crate) mod summary;
 #[cfg(test)]
 mod tests;
 
-/// The path of version 0.1.0.
+/// The module path used in version 0.1.0, kept for compatibility.
 #[doc(hidden)]
 pub mod cell {
     pub use super::aggregate::Aggregate as Cell;
@@ -53,31 +54,34 @@ use netsplit_campaign::SweepError;
 use netsplit_campaign::cell::{Cell, RunParams, RunSize};
 use netsplit_campaign::jobs::{Jobs, JobsError};
 
-/// The workloads of registers.
+/// The names of the register workloads.
 pub const REGISTER_WORKLOADS: [&str; 3] = ["register", "retarget", "registers"];
 
-/// The workload of lost writes.
+/// The name of the workload that measures lost writes.
 pub const SET_WORKLOAD: &str = "set";
 
-/// What is to be compared, over how many seeds.
+/// The systems, nemeses and seeds that a comparison covers.
 #[derive(Clone)]
 pub struct Scope {
-    /// Where the names are looked up.
+    /// The registry used to look up names.
     pub registry: Registry,
-    /// The systems.
+    /// The systems to compare.
     pub systems: Vec<&'static System>,
     /// The names of the nemeses.
     pub nemeses: Vec<String>,
-    /// How many seeds of every workload, from 0.
+    /// The number of seeds per workload, starting at seed 0.
     pub seeds: u64,
-    /// How large every run is.
+    /// The size of each run.
     pub size: RunSize,
-    /// The programs of one of the systems, if that is a cluster of them.
+    /// The cluster configuration, if one of the systems consists of real programs.
     pub cluster: Option<ProgramCluster>,
 }
 
-/// The workloads by which a system is compared, the first for what clients meet: the registers that fit what it claims,
-/// and the set, as far as it serves them. Only a system that claims to be linearizable is asked to compare and set.
+/// Returns the workloads used to compare a system: a register workload and the set workload, as far as the system
+/// supports them.
+///
+/// The first workload measures availability and latency. Compare-and-set is tested only if the system claims
+/// linearizability.
 pub fn workloads(system: &System, registry: &Registry) -> Vec<&'static str> {
     let is_linearizable = system.claims.iter().any(|claim| claim.level == Level::Linearizable);
     let is_supported =
@@ -91,12 +95,13 @@ pub fn workloads(system: &System, registry: &Registry) -> Vec<&'static str> {
     if !supported.is_empty() {
         return supported;
     }
-    // What is no shortener is measured by the workload that was made for it.
+    // A system that is not a link shortener uses its own workload.
     registry.workload_for(system).map(|workload| workload.name).into_iter().collect()
 }
 
 impl Scope {
-    /// Every cell: those of one system and one nemesis stand together, and the first of them is for what clients meet.
+    /// Returns all cells, grouped by system and nemesis. The first cell of each group measures availability and
+    /// latency.
     pub fn cells(&self) -> Vec<Cell> {
         let mut cells = Vec::new();
         for system in &self.systems {
@@ -108,17 +113,17 @@ impl Scope {
         cells
     }
 
-    /// The run of a cell with a seed.
+    /// Returns the parameters for running `cell` with `seed`.
     pub fn run_params(&self, cell: &Cell, seed: u64) -> RunParams {
         RunParams { cell: cell.clone(), size: self.size, seed, cluster: self.cluster_for(&cell.system).cloned() }
     }
 
-    /// The programs of the system of this name, if it is the one that has some.
+    /// Returns the cluster configuration of the named system, if that system consists of real programs.
     fn cluster_for(&self, system: &str) -> Option<&ProgramCluster> {
         self.cluster.as_ref().filter(|cluster| cluster.system().name == system)
     }
 
-    /// What is taken of the runs of some cells, cell by cell and seed by seed.
+    /// Runs each cell with each seed and applies `extract` to every run. The results are ordered by cell, then by seed.
     pub fn run<T: Send>(
         &self,
         cells: &[Cell],
@@ -131,7 +136,7 @@ impl Scope {
         Ok(runs.into_iter().zip(results).collect())
     }
 
-    /// Runs some cells, and adds up what those of one system and one nemesis show.
+    /// Runs the cells and combines the measurements for each system and nemesis.
     pub fn measure(&self, cells: &[Cell], jobs: &Jobs<'_>) -> Result<Vec<Aggregate>, JobsError<SweepError>> {
         let mut aggregates: Vec<Aggregate> = Vec::new();
         for (RunParams { cell, seed, .. }, measure) in self.run(cells, jobs, Measurement::from_trial)? {

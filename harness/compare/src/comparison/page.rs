@@ -1,5 +1,5 @@
-//! The comparison as a page: one file that loads nothing; without JavaScript it has the whole table, with it the table can
-//! be sorted and filtered.
+//! Renders the comparison as a self-contained HTML page. The full table is readable without JavaScript, which only adds
+//! sorting and filtering.
 
 use maud::{Markup, html};
 
@@ -17,23 +17,23 @@ use netsplit_report::table::Table;
 use netsplit_report::table::sortable;
 
 const STYLE: &str = concat!(include_str!("summary.css"), include_str!("page.css"));
-/// Shows the dots of the rows.
+/// The script that dims the chart dots of filtered rows and highlights the dots of the row under the pointer.
 pub const SCRIPT: &str = include_str!("page.js");
 
-/// The page that lists the analyses, which are written by hand.
+/// The path of the index of the handwritten analyses.
 pub const ANALYSES_PATH: &str = "analyses/README.md";
 
-/// The whole page, without what larger clusters send.
+/// Renders the page without the chart of messages per operation.
 pub fn html(aggregates: &[Aggregate], command: &str, registry: &Registry) -> String {
     html_with_messages(aggregates, &Table::default(), command, registry)
 }
 
-/// The whole page, with what larger clusters send, as [`messages`] measures it.
+/// Renders the page with the chart of messages per operation, as measured by [`messages`].
 pub fn html_with_messages(aggregates: &[Aggregate], messages: &Table, command: &str, registry: &Registry) -> String {
     html_with_servers(aggregates, messages, &Table::default(), false, command, registry)
 }
 
-/// The same, beside the table of real servers, and with a link to the analyses where its folder has them.
+/// Renders the full page, including the table of real servers. Links to the analyses if `has_analyses` is `true`.
 pub fn html_with_servers(
     aggregates: &[Aggregate],
     messages: &Table,
@@ -76,7 +76,7 @@ pub fn html_with_servers(
     page.html(Some("wide"), &header, &main)
 }
 
-/// Hidden until the script is there that they need.
+/// Renders the filter form. The form stays hidden until its script runs.
 fn filters() -> Markup {
     html! {
         form.filters hidden {
@@ -100,12 +100,12 @@ fn results_table(aggregates: &[Aggregate]) -> Markup {
     }
 }
 
-/// What the literature says, and whether it is so here.
+/// Renders a list item with a published claim and whether the comparison confirms it.
 pub fn expectation_item(result: &ExpectationResult) -> Markup {
     html! { li.bad[!result.is_met()] { (render_inline_code(&result.describe())) } }
 }
 
-/// A row of the table.
+/// Renders one row of the detailed table.
 pub fn row(aggregate: &Aggregate) -> Markup {
     let is_broken = aggregate.violates_claim();
     let anomaly = aggregate.first.as_ref().map_or("", |(_, _, signature)| &signature.anomaly);

@@ -1,25 +1,27 @@
-//! The strongest model that held in every one of several runs.
+//! Finds the strongest consistency model that held in every run of a group.
 
 #[doc(hidden)]
 pub use crate::compat::in_comparison_rungs::*;
 use netsplit_checker::Verdict;
 
-/// How a model fared. The order is that of what several runs show together: one broken run breaks it, one undecided run
-/// leaves it open.
+/// The result of checking one consistency model.
+///
+/// The variants are ordered so that the maximum combines several runs: one violation refutes the model, and one
+/// undecided run leaves it unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ModelStatus {
-    /// Nothing could have refuted it.
+    /// The history could not have violated the model.
     Vacuous,
-    /// It was proven.
+    /// The history satisfies the model.
     Holds,
-    /// It was not decided.
+    /// The checker reached no conclusion.
     Unknown,
-    /// It was refuted.
+    /// The history violates the model.
     Broken,
 }
 
 impl ModelStatus {
-    /// How a verdict leaves it.
+    /// Converts a checker's verdict.
     pub fn from_verdict(verdict: &Verdict) -> ModelStatus {
         match verdict {
             Verdict::Valid { vacuous: Some(_) } => ModelStatus::Vacuous,
@@ -30,13 +32,14 @@ impl ModelStatus {
     }
 }
 
-/// A model, and how it fared.
+/// The name of a consistency model and the result of checking it.
 pub type ModelResult = (String, ModelStatus);
 
-/// The models that each imply the next; those after them, the guarantees of sessions, only stand side by side.
+/// The number of leading models that form a chain, in which each model implies the next. The remaining models are
+/// session guarantees, which are independent of each other.
 const CHAIN_LEN: usize = 3;
 
-/// All of them, as the ladder of models names them.
+/// The names of all models, as the checker's ladder spells them.
 const MODELS: [&str; 7] = [
     "linearizable",
     "sequential",
@@ -47,12 +50,12 @@ const MODELS: [&str; 7] = [
     "writes-follow-reads",
 ];
 
-/// What several runs show of each model.
+/// The combined result of several runs for each consistency model.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ModelResults(Vec<ModelResult>);
 
 impl ModelResults {
-    /// Takes a run in; nothing if it was not one of registers.
+    /// Merges in the results of one run. A run without a register workload has no results and changes nothing.
     pub fn add(&mut self, run: &[ModelResult]) {
         if self.0.is_empty() {
             self.0 = run.to_vec();
@@ -62,8 +65,8 @@ impl ModelResults {
         }
     }
 
-    /// How high the strongest is that held: 4 linearizable, 3 sequential, 2 causal, 1 a guarantee of sessions, 0 none;
-    /// `None` if no run was one of registers.
+    /// Returns the rank of the strongest model that held: 4 for linearizable, 3 for sequential, 2 for causal, 1 for a
+    /// session guarantee and 0 for none. Returns `None` if no run used a register workload.
     pub fn strongest_rank(&self) -> Option<u8> {
         let (chain, sessions) = self.split_chain()?;
         let strongest_index = chain.iter().position(|(_, status)| *status == ModelStatus::Holds);
@@ -73,7 +76,8 @@ impl ModelResults {
         }))
     }
 
-    /// The strongest, and above it what was not decided: `causal (unknown: sequential)`.
+    /// Formats the strongest model that held, followed by any stronger models that were undecided. For example:
+    /// `causal (unknown: sequential)`.
     pub fn describe(&self) -> Option<String> {
         let (chain, sessions) = self.split_chain()?;
         let strongest_index = chain.iter().position(|(_, status)| *status == ModelStatus::Holds);
@@ -93,7 +97,7 @@ impl ModelResults {
         Some(if undecided.is_empty() { strongest } else { format!("{strongest} (unknown: {undecided})") })
     }
 
-    /// Models that [`ModelResults::describe`] describes like this; none where the text is empty.
+    /// Parses the output of [`ModelResults::describe`]. An empty string yields no results.
     pub fn parse(text: &str) -> ModelResults {
         if text.is_empty() {
             return ModelResults::default();
@@ -117,7 +121,8 @@ impl ModelResults {
 mod tests {
     use super::*;
 
-    /// `h`olds, `v`acuous, `u`nknown or `b`roken, from linearizable down.
+    /// Builds results from one string per run. Each character is a model's status, from linearizable down: `h`olds,
+    /// `v`acuous, `u`nknown or `b`roken.
     fn combine(runs: &[&str]) -> ModelResults {
         let mut results = ModelResults::default();
         for run in runs {

@@ -1,5 +1,5 @@
-//! Aggregates from the table for programs. The page and the table for people are made of what these say, so that both can be made
-//! again without a run.
+//! Reconstructs aggregates from the machine-readable table, so that the page and the human-readable table can be
+//! regenerated without any runs.
 
 use std::time::Duration;
 
@@ -23,10 +23,10 @@ const LEVELS: [Level; 7] = [
     Level::Fifo,
 ];
 
-/// Shares stand in the table with four decimals.
+/// The denominator for reconstructed ratios. The table stores fractions with four decimal places.
 const RATIO_SCALE: f64 = 10_000.0;
 
-/// What a table of [`data_table`](super::describe::data_table) says: all that it had, but for the single latencies.
+/// Parses a table produced by [`data_table`](super::describe::data_table). Individual latencies cannot be recovered.
 pub fn parse_aggregates(table: &Table) -> Vec<Aggregate> {
     table.rows().map(|row| parse_aggregate(&row)).collect()
 }
@@ -64,7 +64,7 @@ fn parse_service(row: &Row<'_>) -> ServiceStats {
         ratio.unwrap_or_default()
     };
     let (p50, p99) = (parse_duration(row, "p50_ms"), parse_duration(row, "p99_ms"));
-    // of a hundred answers the fiftieth and the ninety-ninth are those that the table tells of
+    // Construct 100 latencies whose 50th and 99th values match the percentiles in the table.
     let latencies = p50.zip(p99).map(|(p50, p99)| [vec![p50; 50], vec![p99; 50]].concat());
     ServiceStats {
         answered: share("available"),
@@ -79,7 +79,7 @@ fn parse_duration(row: &Row<'_>, column: &str) -> Option<Duration> {
     Duration::try_from_secs_f64(row.number(column)? / 1000.0).ok()
 }
 
-/// The nearest whole number; 0 for what is none.
+/// Rounds to the nearest integer. Negative numbers and NaN become 0.
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,

@@ -1,4 +1,5 @@
-//! The side-by-side table that `compare` prints and `matrix` opens with: one column per system and one row per metric.
+//! The side-by-side table that `compare` prints and that starts the `matrix` page. It has one column per system and one
+//! row per metric.
 
 use std::time::Duration;
 
@@ -50,7 +51,7 @@ impl Entry {
         }
     }
 
-    /// Formats a success rate. `0%` means no request and `100%` means every request.
+    /// Formats a success rate. `0%` appears only if no request succeeded, and `100%` only if every request succeeded.
     pub(crate) fn availability(Ratio { hits, all }: Ratio) -> Entry {
         let percent = match hits {
             _ if all == 0 => return Entry::not_measured(),
@@ -74,7 +75,7 @@ impl Entry {
 /// One row of the table, computed from the measurements `T` of each system.
 pub(crate) struct Metric<T> {
     pub(crate) name: &'static str,
-    /// How the metric is measured, in complete sentences. It is empty if the name says enough.
+    /// How the metric is measured, in complete sentences. Empty if the name is self-explanatory.
     pub(crate) method: &'static str,
     pub(crate) entry: fn(&T) -> Entry,
 }

@@ -1,4 +1,4 @@
-//! What the comparison shows of the systems that everybody knows, and that its page stays harmless.
+//! Tests the comparison's results for well-known systems, and checks that its page escapes untrusted text.
 
 use std::time::Duration;
 
@@ -118,7 +118,8 @@ fn page_escapes_hostile_names_and_allows_only_its_own_scripts() {
     assert!(!markdown.contains("<script") && !markdown.contains("<img"));
 }
 
-/// A system whose runs under `partition` all kept `status`, and answered so many of 4 operations on the smaller side.
+/// Returns an aggregate for the `partition` nemesis in which every model has the status `status`, and
+/// `minority_successes` of 4 minority-side requests succeeded.
 fn partition_aggregate(system: &str, status: ModelStatus, minority_successes: u64) -> Aggregate {
     let mut aggregate = Aggregate::new(system, "partition");
     aggregate.rungs.add(&["linearizable", "sequential", "causal"].map(|model| (model.to_owned(), status)));

@@ -1,4 +1,4 @@
-//! A cache without invalidation returns stale reads.
+//! The lesson on caching: a cache without invalidation returns stale reads.
 
 use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
 

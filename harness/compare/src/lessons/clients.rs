@@ -1,4 +1,4 @@
-//! What the clients of a lesson ask and are told.
+//! Describes the requests that a lesson's clients send and the responses that they receive.
 
 use netsplit_checker::Operation;
 
@@ -9,17 +9,18 @@ use crate::report::flights::{Flight, host};
 use crate::report::story::ReportContext;
 use crate::report::words;
 
-/// The result of a read that finds no value.
+/// The text shown for a read that finds no value.
 const NO_LUNCH: &str = "there is no lunch";
 
-/// The name of the client that a process belongs to: one that got no answer goes on as a new process.
+/// Returns the name of the client that owns `process`. A client that gets no response continues under a new process ID,
+/// so several processes can map to one client.
 pub(super) fn client_name(lesson: &Lesson, run: &ReportContext<'_>, process: u64) -> &'static str {
     let script_count = run.case.scripts.len().max(1) as u64;
     let client_index = usize::try_from(process % script_count).unwrap_or_default();
     lesson.clients[client_index.min(lesson.clients.len() - 1)]
 }
 
-/// The operation that is asked or answered with this message.
+/// Returns the operation whose request or response is carried by the message `flight`.
 pub(super) fn operation_for_message<'s, 'a>(
     run: &'s ReportContext<'a>,
     flight: &Flight<'_>,
@@ -31,7 +32,8 @@ pub(super) fn operation_for_message<'s, 'a>(
     })
 }
 
-/// What a message says to a node, or to a client: a value, or a word.
+/// Returns the label of an operation's request (if `is_request`) or response. The label is either an index into the
+/// lesson's values or a short text.
 pub(super) fn message_label(lesson: &Lesson, operation: &Operation<'_>, is_request: bool) -> (Option<usize>, String) {
     let word = |word: &str| (None, word.to_owned());
     match (operation.f(), words::outcome_class(operation)) {
@@ -50,11 +52,12 @@ pub(super) fn message_label(lesson: &Lesson, operation: &Operation<'_>, is_reque
     }
 }
 
+/// Returns the values in the response to a read.
 fn response_values(lesson: &Lesson, operation: &Operation<'_>) -> Vec<StoredValue> {
     lesson.parse_response(&words::format_response(operation).unwrap_or_default())
 }
 
-/// That it is asked, and how it is answered.
+/// Returns the event for an operation's request and, if the operation completed, the event for its response.
 pub(super) fn operation_events(lesson: &Lesson, run: &ReportContext<'_>, operation: &Operation<'_>) -> Vec<Event> {
     let client = client_name(lesson, run, operation.process());
     let node = operation.invocation.node.as_deref().unwrap_or_default();
@@ -87,7 +90,7 @@ pub(super) fn operation_events(lesson: &Lesson, run: &ReportContext<'_>, operati
     vec![request_event, Event { at: to_millis(completion.time), says: response_sentence, read: read_values }]
 }
 
-/// What each client does and is told, from when on.
+/// Returns each client's name and its views. Each view is paired with its start time in milliseconds.
 pub(super) fn client_views(lesson: &Lesson, run: &ReportContext<'_>) -> Vec<(String, Vec<(u64, HostView)>)> {
     let views_of_client = |client: &&'static str| {
         let client_ops =
@@ -97,6 +100,7 @@ pub(super) fn client_views(lesson: &Lesson, run: &ReportContext<'_>) -> Vec<(Str
     lesson.clients.iter().map(views_of_client).collect()
 }
 
+/// Returns the client's view while `operation` is pending and, if it completed, the view that shows its outcome.
 fn operation_views(lesson: &Lesson, operation: &Operation<'_>) -> Vec<(u64, HostView)> {
     let make_view = |role: &str, holds| HostView { role: role.to_owned(), holds, ..HostView::default() };
     let value = lesson.last_value_in(&words::format_request(operation));

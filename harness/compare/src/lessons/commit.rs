@@ -1,4 +1,4 @@
-//! A two-phase commit participant that aborts on a timeout breaks atomicity.
+//! The lesson on two-phase commit: a participant that aborts on a timeout breaks atomicity.
 
 use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
 
@@ -18,7 +18,7 @@ pub(super) const LESSON: Lesson = Lesson {
     values: &["soup", "pizza", "salad"],
     read_question: "what is for lunch on both days",
     message_labels: &[
-        // a transaction that only reads has nothing to prepare
+        // Hide the prepare message of a read-only transaction, which has nothing to prepare.
         ("number 2 nothing nothing", ""),
         ("prepare ", "prepare"),
         ("vote Yes", "yes"),

@@ -1,4 +1,6 @@
-//! What happens in a run, a sentence for each event: the steps of a lesson. They are made from the run, so that none can be false of it.
+//! Describes each event of a run in one sentence. These events are the steps of a lesson.
+//!
+//! The sentences are generated from the recording, so they always match the run.
 
 use std::time::Duration;
 
@@ -13,17 +15,19 @@ use crate::recording::log;
 use crate::report::story::ReportContext;
 use crate::report::words;
 
-/// Nodes that change alike within this time do so in one event.
+/// Identical changes or messages on several nodes are merged into one event if they happen within this many
+/// milliseconds.
 const MERGE_WINDOW_MS: u64 = 90;
 
-/// Something that happened.
+/// A single step of a lesson.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Event {
-    /// When, in milliseconds of the run.
+    /// The time of the event, in milliseconds since the start of the run.
     pub(super) at: u64,
-    /// What, as a sentence.
+    /// The sentence that describes the event.
     pub(super) says: String,
-    /// The values that a read returned, if this event is the response to a successful read.
+    /// The values that a read returned, as indices into the lesson's values. `None` unless this event is the response
+    /// to a successful read.
     #[serde(skip)]
     pub(super) read: Option<Vec<usize>>,
 }
@@ -35,16 +39,21 @@ impl Event {
     }
 }
 
-/// What a node changed, and which other nodes did, too.
+/// A state change that one or more nodes made at about the same time.
 struct StateChange<'a> {
+    /// The time at which the last of the nodes made the change.
     last_at_ms: u64,
+    /// The time at which the first of the nodes made the change.
     first_at_ms: u64,
     nodes: Vec<&'a str>,
     before: &'a HostView,
     after: &'a HostView,
 }
 
-/// The events of a run, in order; of those of one moment first what nodes hear, then what they do, then what they answer.
+/// Returns the events of a run in chronological order.
+///
+/// Events with the same timestamp are ordered as follows: faults, message arrivals, log lines, state changes, and
+/// client operations.
 pub(super) fn collect_events(
     lesson: &Lesson,
     run: &ReportContext<'_>,
@@ -66,8 +75,9 @@ pub(super) fn collect_events(
     events
 }
 
-/// What nodes tell one another in the words of the lesson: `n1 tells n2 and n3: prepare.`
+/// Returns an event for each delivered message that has a label in the lesson, such as `n1 tells n2 and n3: prepare.`
 fn message_events(lesson: &Lesson, messages: &[Message]) -> Vec<Event> {
+    // Each group holds the latest arrival time, the senders, the receivers and the label.
     let mut groups: Vec<(u64, Vec<&str>, Vec<&str>, &str)> = Vec::new();
     let is_lesson_label =
         |label: &str| !label.is_empty() && lesson.message_labels.iter().any(|(_, lesson_label)| *lesson_label == label);
@@ -100,7 +110,7 @@ fn message_events(lesson: &Lesson, messages: &[Message]) -> Vec<Event> {
     groups.into_iter().map(group_to_event).collect()
 }
 
-/// What nodes log and a lesson tells.
+/// Returns an event for each node log line that matches an entry of `Lesson::log_descriptions`.
 fn log_events(lesson: &Lesson, run: &ReportContext<'_>) -> Vec<Event> {
     let lines = log::lines(&run.recording.log);
     let events = lines.filter_map(|line| {
@@ -110,6 +120,7 @@ fn log_events(lesson: &Lesson, run: &ReportContext<'_>) -> Vec<Event> {
     events.collect()
 }
 
+/// Returns an event for the start and for the end of each fault.
 fn fault_events(run: &ReportContext<'_>) -> Vec<Event> {
     let step_events = |step: &netsplit_nemesis::Step| -> Vec<Event> {
         let start_and_end_events = |start_text: String, end_text: &str| {
@@ -138,7 +149,7 @@ fn fault_events(run: &ReportContext<'_>) -> Vec<Event> {
     run.case.schedule.iter().flat_map(step_events).collect()
 }
 
-/// What the nodes changed, those together that did the same at about the same time.
+/// Returns the state changes of all nodes. Identical changes that happen at about the same time are merged.
 fn collect_state_changes<'a>(lesson: &Lesson, hosts: &'a [(String, Vec<(u64, HostView)>)]) -> Vec<StateChange<'a>> {
     let is_node = |name: &str| !lesson.clients.contains(&name);
     let mut transitions: Vec<(u64, &str, &HostView, &HostView)> = Vec::new();
@@ -166,10 +177,10 @@ fn collect_state_changes<'a>(lesson: &Lesson, hosts: &'a [(String, Vec<(u64, Hos
     changes
 }
 
-/// `n2 is now the primary, epoch 1.`
+/// Describes a role change, such as `n2 is now the primary.` Returns `None` if there is no role change to report.
 fn describe_role_change(change: &StateChange<'_>) -> Option<String> {
     let role = &change.after.role;
-    // what a node heard is told by the message
+    // An inferred view only repeats a received message, so it gets no event of its own.
     if *role == change.before.role || role.is_empty() || change.after.is_inferred {
         return None;
     }
@@ -181,7 +192,8 @@ fn describe_role_change(change: &StateChange<'_>) -> Option<String> {
     Some(format!("{} {verb} {role}.", words::format_list(&change.nodes)))
 }
 
-/// `n1 replaces soup with pizza.`
+/// Describes a change of the stored values, such as `n1 replaces soup with pizza.` Returns `None` if the values are
+/// unchanged or inferred.
 fn describe_value_change(lesson: &Lesson, change: &StateChange<'_>) -> Option<String> {
     let (before, after) = (&change.before.holds, &change.after.holds);
     if before == after || change.after.is_inferred {

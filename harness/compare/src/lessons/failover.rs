@@ -1,4 +1,4 @@
-//! A failover loses an acknowledged write.
+//! The lesson on failover: a failover loses an acknowledged write.
 
 use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
 

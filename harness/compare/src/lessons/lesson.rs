@@ -1,46 +1,49 @@
-//! What a lesson is made of: its texts, the plan of its run, and what is changed in it.
+//! The definition of a lesson: its text, the plan of its original run, and the variations of that run.
 
 use super::playback::StoredValue;
 
-/// One idea, shown by one run and by others that differ from it in one thing.
+/// A lesson that teaches one concept with an original run and several variations. Each variation changes one thing.
 pub(super) struct Lesson {
-    /// The name of its file.
+    /// The name of the lesson's HTML file, without the extension.
     pub(super) name: &'static str,
     pub(super) title: &'static str,
-    /// What it asks, in a sentence.
+    /// A short summary of the problem, shown below the title.
     pub(super) teaser: &'static str,
-    /// What to know before: paragraphs in which `*words*` are explained.
+    /// The introductory paragraphs. A term in `*asterisks*` is marked up as a definition.
     pub(super) introduction: &'static [&'static str],
-    /// The plan of its run.
+    /// The plan of the original run, as JSON.
     pub(super) plan: &'static str,
-    /// When it begins, in milliseconds of the run.
+    /// The time at which playback starts, in milliseconds since the start of the run.
     pub(super) start_ms: u64,
-    /// Where its hosts stand, in percent of the picture's width and height.
+    /// The position of each host in the diagram, as percentages of the width and height.
     pub(super) host_positions: &'static [(&'static str, u8, u8)],
-    /// Whether a node that does not say what it has shows what it last heard.
+    /// Whether a node that does not report its stored values shows the last value that it received instead.
     pub(super) shows_last_received: bool,
-    /// Whether the versions of values are part of it.
+    /// Whether the diagram shows the version of each value.
     pub(super) shows_versions: bool,
-    /// Its clients, in the order of the plan's scripts.
+    /// The names of the clients, in the order of the plan's scripts.
     pub(super) clients: &'static [&'static str],
-    /// The codes of its links, with a name where there are several.
+    /// The code and display name of each short link (key) that the lesson uses. The name is empty if there is only one
+    /// link.
     pub(super) links: &'static [(&'static str, &'static str)],
-    /// The values that are written, each with a colour of its own.
+    /// The values that clients write. Each value gets its own color.
     pub(super) values: &'static [&'static str],
-    /// What a read asks.
+    /// The question that represents a read, such as `what is for lunch`.
     pub(super) read_question: &'static str,
-    /// What messages between nodes say in the words of the lesson, by a part of their text: each is an event. One without a word is left out.
+    /// Pairs of a substring to match in a message between nodes and the label to show for that message. Each delivered
+    /// message with a label becomes an event. An empty label hides the message.
     pub(super) message_labels: &'static [(&'static str, &'static str)],
-    /// What a node does by itself, by a part of what it logs.
+    /// Pairs of a substring to match in a node's log and a description of the node's action. Each matching line becomes
+    /// an event.
     pub(super) log_descriptions: &'static [(&'static str, &'static str)],
-    /// The run as it is, and what can be changed in it.
+    /// The original run, followed by its variations.
     pub(super) scenarios: &'static [Scenario],
-    /// The idea, once it was seen.
+    /// The paragraphs that summarize the lesson after the runs.
     pub(super) key_points: &'static [&'static str],
 }
 
 impl Lesson {
-    /// What most lessons have in common: Ann, and the link behind which the lunch is.
+    /// The defaults that most lessons share: one client named Ann, and one link that stores the lunch.
     pub(super) const DEFAULT: Lesson = Lesson {
         name: "",
         title: "",
@@ -62,73 +65,75 @@ impl Lesson {
     };
 }
 
-/// One run of a lesson.
+/// The definition of one run of a lesson: either the original run or a variation.
 pub(super) struct Scenario {
-    /// The name of its capsule.
+    /// The name of the run's capsule file, without the extension.
     pub(super) name: &'static str,
-    /// What is different, as a choice.
+    /// The label of the button that selects this run. The label describes how the run differs from the original.
     pub(super) label: &'static str,
     pub(super) variation: Variation,
-    /// What is said before it begins.
+    /// The text shown before playback starts.
     pub(super) opening_text: &'static str,
-    /// What to say beside events, each by the sentence that the run gives for it; the last says what came of it.
+    /// Pairs of an event's sentence and the note to show next to that event, in event order. The last note explains the
+    /// outcome.
     pub(super) notes: &'static [(&'static str, &'static str)],
     pub(super) questions: &'static [Question],
 }
 
-/// The one thing in which a run differs from the first.
+/// The single change that distinguishes a run from the lesson's original run.
 pub(super) enum Variation {
     None,
-    /// The fault is left out.
+    /// The fault is removed.
     WithoutFault,
-    /// The fault lasts so many milliseconds.
+    /// The fault lasts this many milliseconds.
     FaultDurationMs(u64),
-    /// The last operation of the first client begins at this time, in milliseconds.
+    /// The last operation of the first client starts at this time, in milliseconds.
     LastRequestAtMs(u64),
-    /// The same is done to another system.
+    /// The same plan runs against the system with this name.
     System(&'static str),
 }
 
-/// A question that stands after an event.
+/// A quiz question that is shown after an event.
 pub(super) struct Question {
-    /// The sentence of the event.
+    /// The sentence of the event that precedes the question.
     pub(super) after_event: &'static str,
     pub(super) prompt: &'static str,
     pub(super) choice_source: ChoiceSource,
-    /// What to say once it was answered.
+    /// The text shown after the reader has picked a choice.
     pub(super) follow_up: &'static str,
 }
 
-/// What can be answered, and what is right by the run.
+/// Determines the choices of a quiz question and which choice is correct.
 pub(super) enum ChoiceSource {
-    /// A node that has this value at that moment.
+    /// The choices are the nodes. A node is correct if it stores this value at the time of the question.
     NodeStoring(&'static str),
-    /// What the next read is answered.
+    /// The choices are the lesson's values. The correct choice is the result of the next read.
     NextRead,
-    /// One of these; each with its reply, the first is right.
+    /// A fixed list of choices, each with its explanation. The first choice is correct.
     Fixed(&'static [(&'static str, &'static str)]),
 }
 
-/// What every simulated clock shows at the beginning of a run, in nanoseconds.
+/// The value of every simulated clock at the start of a run, in nanoseconds.
 const INITIAL_CLOCK_NS: u64 = 1_000_000_000_000_000;
 
 impl Lesson {
-    /// The place of the link that a node names so: Redis has `link:a` for `a`.
+    /// Returns the index of the link that a node stores under `key`. Redis stores the link `a` under the key `link:a`.
     pub(super) fn link_index(&self, key: &str) -> Option<usize> {
         let code = key.strip_prefix("link:").unwrap_or(key);
         self.links.iter().position(|(link, _)| *link == code)
     }
 
-    /// What the messages of the lesson name.
+    /// Returns the link codes and values that mark a message as relevant to the lesson.
     pub(super) fn keywords(&self) -> impl Iterator<Item = &'static str> {
         self.links.iter().map(|(code, _)| *code).chain(self.values.iter().copied())
     }
 
-    /// The value that a text names last.
+    /// Returns the index of the last lesson value that appears in `text`.
     pub(super) fn last_value_in(&self, text: &str) -> Option<usize> {
         self.values_in(text).pop()
     }
 
+    /// Returns the indices of the lesson values that appear in `text`, in order of appearance.
     fn values_in(&self, text: &str) -> Vec<usize> {
         let mut occurrences: Vec<(usize, usize)> = (0..self.values.len())
             .flat_map(|value| text.match_indices(self.values[value]).map(move |(offset, _)| (offset, value)))
@@ -137,11 +142,13 @@ impl Lesson {
         occurrences.into_iter().map(|(_, value)| value).collect()
     }
 
+    /// Returns the lesson's label for a message with this text, if it has one.
     pub(super) fn message_label(&self, text: &str) -> Option<&'static str> {
         self.message_labels.iter().find(|(pattern, _)| text.contains(pattern)).map(|(_, label)| *label)
     }
 
-    /// What a node says that it has of a link.
+    /// Parses the `text` that a node reports for a link into the values that the node stores. Only the first value
+    /// shows the version, and only if the lesson shows versions.
     pub(super) fn parse_stored_values(
         &self,
         link_index: usize,
@@ -160,7 +167,7 @@ impl Lesson {
         values.into_iter().enumerate().map(to_stored_value).collect()
     }
 
-    /// What a client was answered: a value, or one for each link.
+    /// Parses the response to a read. If the lesson has several links, the result has at most one value per link.
     pub(super) fn parse_response(&self, text: &str) -> Vec<StoredValue> {
         if let [_] = self.links {
             return self.parse_stored_values(0, text, None);
@@ -173,7 +180,7 @@ impl Lesson {
         (0..self.links.len()).filter_map(value_for_link).collect()
     }
 
-    /// `soup`, or `pizza for Monday and soup for Tuesday`.
+    /// Formats values as English, such as `soup` or `pizza for Monday and soup for Tuesday`.
     pub(super) fn format_values(&self, stored: &[StoredValue]) -> String {
         let link_suffix =
             |stored: &StoredValue| if stored.of.is_empty() { String::new() } else { format!(" for {}", stored.of) };
@@ -182,7 +189,8 @@ impl Lesson {
     }
 }
 
-/// A version by a clock as the time that it shows, any other as it is.
+/// Formats a version. A clock timestamp is shown as seconds since the start of the run, and a counter is shown as in
+/// `v3`.
 fn format_version(number: u64) -> String {
     match number.checked_sub(INITIAL_CLOCK_NS) {
         Some(ns) => format!("{}.{} s", ns / 1_000_000_000, ns / 100_000_000 % 10),

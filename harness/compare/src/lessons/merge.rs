@@ -1,4 +1,4 @@
-//! A delete that leaves no tombstone is undone by a merge.
+//! The lesson on CRDTs: a merge undoes a delete that leaves no tombstone.
 
 use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
 

@@ -1,4 +1,4 @@
-//! The messages of a lesson: which of a run are shown, and what they say.
+//! Selects the network messages that a lesson shows, and labels them.
 
 use serde::Serialize;
 
@@ -9,22 +9,24 @@ use crate::plan::CLIENTS;
 use crate::report::flights::{self, DeliveryOutcome, Flight, host};
 use crate::report::story::ReportContext;
 
-/// How often a link was followed is counted in all of these systems, and part of no lesson.
+/// Substrings of the messages that count how often a link was followed. All of these systems keep such a count, but no
+/// lesson shows it.
 const REDIRECT_COUNTER_PATTERNS: [&str; 2] = ["INCR redirects:", "redirects after"];
 
-/// A message under way.
+/// A network message as shown in the diagram. Times are in milliseconds.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Message {
     pub(super) from: String,
     pub(super) to: String,
     pub(super) sent: u64,
-    /// When it arrived, or would have.
+    /// The time at which the message arrived, or would have arrived if it had been delivered.
     pub(super) ends: u64,
-    /// How long its way is; what a cut held waits in the middle.
+    /// The latency of the network link. A message that a partition delays waits at the midpoint of the link for the
+    /// extra time.
     pub(super) takes: u64,
-    /// Whether a fault took it.
+    /// Whether a fault dropped the message.
     pub(super) lost: bool,
-    /// What it carries: a value by its place, or a word.
+    /// The index of the lesson value that the message carries. If this is `None`, the message is labeled with `word`.
     pub(super) value: Option<usize>,
     pub(super) word: String,
 }
@@ -55,7 +57,8 @@ impl Message {
     }
 }
 
-/// The messages about what the lesson is about, with the answers to them, and what clients ask and are told.
+/// Returns the messages to show between the times `start_ms` and `end_ms`: client requests and responses, messages that
+/// are relevant to the lesson, and the replies to those messages.
 pub(super) fn visible_flights<'a>(
     lesson: &Lesson,
     run: &ReportContext<'a>,
@@ -78,7 +81,7 @@ pub(super) fn visible_flights<'a>(
         .filter(|(_, flag)| **flag)
         .filter_map(|(flight, _)| replies(flight))
         .collect();
-    // what nodes say once the last answer has left is no part of it
+    // Messages that nodes send after the last response to a client are not part of the lesson.
     let is_to_client = |flight: &Flight<'_>| host(run, flight.to) == CLIENTS;
     let client_responses = all_flights.iter().filter(|flight| is_to_client(flight) && to_millis(flight.sent) <= end_ms);
     let last_response_time = client_responses.map(|flight| flight.sent).max().unwrap_or_default();
@@ -93,6 +96,8 @@ pub(super) fn visible_flights<'a>(
     (0..all_flights.len()).filter(|index| is_visible(*index)).map(|index| all_flights[index].clone()).collect()
 }
 
+/// Returns whether a message involves a client, mentions one of the lesson's links or values, or has a label. Hidden
+/// messages and redirect counter messages are never relevant.
 fn is_relevant(lesson: &Lesson, run: &ReportContext<'_>, flight: &Flight<'_>) -> bool {
     let involves_client = [flight.from, flight.to].iter().any(|endpoint| host(run, *endpoint) == CLIENTS);
     let text = flight.text();
@@ -103,6 +108,7 @@ fn is_relevant(lesson: &Lesson, run: &ReportContext<'_>, flight: &Flight<'_>) ->
     involves_client || lesson.keywords().any(|name| text.contains(name)) || lesson.message_label(&text).is_some()
 }
 
+/// Returns the label of a message between nodes: either an index into the lesson's values or a short text.
 fn node_message_label(lesson: &Lesson, text: &str) -> (Option<usize>, String) {
     let value = lesson.last_value_in(text);
     match lesson.message_label(text) {

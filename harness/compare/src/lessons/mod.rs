@@ -1,15 +1,16 @@
-//! Six lessons in distributed systems, each a page of one idea. Each is made of runs: what a reader sees, steps through and changes was
-//! done by the program, and is read from its record.
+//! Six interactive lessons on distributed systems. Each lesson is a web page that teaches one concept.
 //!
-//! | part | what it is |
+//! Everything that the reader sees, steps through or changes comes from the recording of a simulated run.
+//!
+//! | Module | Purpose |
 //! |---|---|
-//! | [`lesson`] | what a lesson is made of |
-//! | [`cache`], [`failover`], [`quorum`], [`merge`], [`raft`], [`commit`] | the lessons |
-//! | [`take`] | its runs, done, with what is said and asked beside them |
-//! | [`playback`]: [`nodes`], [`clients`], [`messages`] | what the record of a run shows from moment to moment |
-//! | [`events`] | its events as sentences |
-//! | [`stage`] | the picture of a moment |
-//! | [`page`] | the page, which `player.js` makes move |
+//! | [`lesson`] | Defines the structure of a lesson. |
+//! | [`cache`], [`failover`], [`quorum`], [`merge`], [`raft`], [`commit`] | Contain the six lessons. |
+//! | [`take`] | Executes a lesson's runs and attaches notes and quiz questions to their events. |
+//! | [`playback`], [`nodes`], [`clients`], [`messages`] | Turn a recording into a timeline of host states and messages. |
+//! | [`events`] | Describes each event in a sentence. |
+//! | [`stage`] | Draws the diagram for a point in time. |
+//! | [`page`] | Renders the HTML page, which `player.js` animates. |
 
 mod cache;
 mod clients;
@@ -33,27 +34,27 @@ use take::LessonRun;
 
 pub use page::SCRIPT;
 
-/// The folder of the lessons, beside the index.
+/// The name of the lessons directory, which is next to the index page.
 pub const LESSONS_DIR: &str = "lessons";
 
-/// The runs that they are made of, in that folder.
+/// The name of the subdirectory of the lessons directory that holds the capsules of the runs.
 pub const RUNS_DIR: &str = "runs";
 
-/// In the order of a course.
+/// All lessons, in teaching order.
 static LESSONS: [Lesson; 6] =
     [cache::LESSON, failover::LESSON, quorum::LESSON, merge::LESSON, raft::LESSON, commit::LESSON];
 
-/// A lesson as the index lists it.
+/// A lesson's entry on the index page.
 pub struct Entry {
     /// The title of the lesson.
     pub title: &'static str,
     /// The summary that the index shows below the title.
     pub teaser: &'static str,
-    /// Where its page is, from the folder of the index.
+    /// The path of the lesson's page, relative to the directory of the index page.
     pub path: String,
 }
 
-/// All lessons, in the order of a course.
+/// Returns the index entries of all lessons, in teaching order.
 pub fn all() -> impl Iterator<Item = Entry> {
     let entry = |lesson: &Lesson| Entry {
         title: lesson.title,
@@ -63,8 +64,10 @@ pub fn all() -> impl Iterator<Item = Entry> {
     LESSONS.iter().map(entry)
 }
 
-/// Every file of the lessons by its path in their folder: the pages, and the runs that they are made of. An `Err` says which lesson
-/// says something that its run does not show.
+/// Generates the HTML pages of all lessons and the capsules of their runs. Returns each file's contents, paired with
+/// its path relative to the lessons directory.
+///
+/// Returns an error that names the lesson if a run fails or does not contain an event that the lesson refers to.
 pub fn generate_files(registry: &Registry) -> Result<Vec<(String, String)>, String> {
     let mut files = Vec::new();
     for (lesson_index, lesson) in LESSONS.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! What the nodes of a lesson show: their roles, and what they have, as they said it themselves.
+//! Builds the views of a lesson's nodes from the roles and stored values that the nodes report.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,9 @@ use crate::report::story::ReportContext;
 /// The label of a node that does not report its state. It precedes the last value that the node received.
 const LAST_SAW: &str = "last saw";
 
-/// What each node shows, from when on. One that never says what it has can show what it last heard of it.
+/// Returns each node's name and its views. Each view is paired with its start time in milliseconds.
+///
+/// If the lesson enables it, a node that never reports a stored value shows the last value that it received.
 pub(super) fn node_views(
     lesson: &Lesson,
     run: &ReportContext<'_>,
@@ -28,6 +30,8 @@ pub(super) fn node_views(
     names.map(|name| (display_name(name), views_of_node(name))).collect()
 }
 
+/// Builds a node's views from the state that it reported. Returns `None` if the node never reported the state of one of
+/// the lesson's links.
 fn reported_views(lesson: &Lesson, run: &ReportContext<'_>, name: &str) -> Option<Vec<(u64, HostView)>> {
     let mut views: Vec<(u64, HostView)> = Vec::new();
     let (mut role, mut values_by_link) = (String::new(), BTreeMap::<usize, Vec<StoredValue>>::new());
@@ -35,7 +39,7 @@ fn reported_views(lesson: &Lesson, run: &ReportContext<'_>, name: &str) -> Optio
     for (index, state) in run.recording.states.iter().enumerate().filter(|(_, state)| *state.node == *name) {
         match &state.says {
             StateChange::Nothing => (role, is_leader, values_by_link) = Default::default(),
-            // in which term or epoch is beside the point of every lesson
+            // Show only the name of the role, because no lesson needs the term or epoch.
             StateChange::Role(role_text) => {
                 let typed_role = run.recording.role(role_text);
                 role.clone_from(typed_role.map_or(role_text, |typed_role| &typed_role.name));
@@ -58,6 +62,7 @@ fn reported_views(lesson: &Lesson, run: &ReportContext<'_>, name: &str) -> Optio
             holds: values_by_link.values().flatten().cloned().collect(),
         };
         let at_ms = to_millis(state.at);
+        // If a node reports several states in the same millisecond, only the last state is shown.
         views.retain(|(start_ms, _)| *start_ms != at_ms);
         if views.last().is_none_or(|(_, last)| *last != view) {
             views.push((at_ms, view));
@@ -66,6 +71,7 @@ fn reported_views(lesson: &Lesson, run: &ReportContext<'_>, name: &str) -> Optio
     has_reported_values.then_some(views)
 }
 
+/// Builds a node's views from the values in the messages that it received.
 fn inferred_views(
     lesson: &Lesson,
     run: &ReportContext<'_>,

@@ -1,5 +1,7 @@
-//! A lesson as a page: one file that loads nothing. Without JavaScript it is a text with pictures; with it the reader has time under
-//! the hand.
+//! Renders a lesson as a self-contained HTML page.
+//!
+//! Without JavaScript, the page shows text and static diagrams. With JavaScript, the reader can play the run and move
+//! through it with a slider.
 
 use std::collections::BTreeSet;
 
@@ -12,18 +14,18 @@ use super::take::{LessonRun, QuizQuestion};
 use crate::report::layout::Page;
 use crate::report::words;
 
-/// What makes a lesson move.
+/// The JavaScript source of the player that animates a lesson.
 pub const SCRIPT: &str = include_str!("player.js");
 
 const STYLE: &str = include_str!("lesson.css");
 
-/// The longest time without an event, in milliseconds, that is played as long as it is.
+/// The maximum idle time that is played at full length, in milliseconds. Longer gaps are shortened to this length.
 const MAX_IDLE_MS: u64 = 70;
 
-/// How far apart events of one moment are on the slider.
+/// The distance on the slider between events that have the same timestamp.
 const SIMULTANEOUS_EVENT_SPACING: u64 = 5;
 
-/// The page of the lesson at a place among all.
+/// Renders the HTML page of the lesson at index `lesson_index` in `lessons`.
 pub(crate) fn html(lessons: &[Lesson], lesson_index: usize, runs: &[LessonRun]) -> String {
     let lesson = &lessons[lesson_index];
     let title = format!("{}: a netsplit lesson", lesson.title);
@@ -55,7 +57,7 @@ pub(crate) fn html(lessons: &[Lesson], lesson_index: usize, runs: &[LessonRun]) 
     page.html(Some("lesson"), &header, &main)
 }
 
-/// A text in which `*words*` are explained by what stands around them.
+/// Renders a paragraph, marking each term in `*asterisks*` as a definition.
 fn render_with_definitions(text: &str) -> Markup {
     html! {
         @for (index, part) in text.split('*').enumerate() {
@@ -64,7 +66,7 @@ fn render_with_definitions(text: &str) -> Markup {
     }
 }
 
-/// Empty until the script fills it.
+/// Renders the player, which stays empty and hidden until the script fills it in.
 fn render_player(lesson: &Lesson, runs: &[LessonRun]) -> Markup {
     html! {
         section #player hidden aria-label="The run" {
@@ -91,12 +93,12 @@ fn render_player(lesson: &Lesson, runs: &[LessonRun]) -> Markup {
     }
 }
 
-/// What the last client was told.
+/// Returns the sentence of the run's last event, which is the final response to a client.
 fn last_event_text(run: &LessonRun) -> &str {
     run.playback.events.last().map_or("", |event| event.says.as_str())
 }
 
-/// The run as a text, with a picture of the moments that decide.
+/// Renders a run as a list of steps, with a diagram at each quiz question and at the last event.
 fn render_transcript(lesson: &Lesson, run: &LessonRun) -> Markup {
     let last_event = run.playback.events.len().saturating_sub(1);
     let events_with_diagram: BTreeSet<usize> =
@@ -128,7 +130,7 @@ fn format_time(ms: u64) -> String {
     words::format_timestamp(std::time::Duration::from_millis(ms))
 }
 
-/// That it was so, and how to see it again.
+/// Renders the section that lists each run's verdict and explains how to reproduce the runs.
 fn render_reproduction_steps(runs: &[LessonRun]) -> Markup {
     html! {
         details.proof {
@@ -151,7 +153,8 @@ fn capsule_path(run: &LessonRun) -> String {
     format!("results/{}/{}/{}.json", super::LESSONS_DIR, super::RUNS_DIR, run.scenario.name)
 }
 
-/// What the player needs of the runs; no `<` of it can end the element that it is in.
+/// Serializes the runs as JSON for the player. Every `<` is escaped so that the JSON cannot close the enclosing
+/// `script` element.
 fn player_json(lesson: &Lesson, runs: &[LessonRun]) -> String {
     let runs: Vec<Value> = runs.iter().map(run_to_json).collect();
     json!({ "values": lesson.values, "runs": runs }).to_string().replace('<', "\\u003c")
@@ -172,11 +175,11 @@ fn run_to_json(run: &LessonRun) -> Value {
     })
 }
 
-/// Where the slider is at which time: long waits are short, and every event has a place of its own.
+/// Maps simulated time to slider positions. Long idle periods are shortened, and every event gets a distinct position.
 struct SliderScale {
-    /// Milliseconds of the run, and the place.
+    /// Pairs of a time in milliseconds since the start of the run and the corresponding slider position.
     points: Vec<(u64, u64)>,
-    /// The place of each event.
+    /// The slider position of each event.
     event_positions: Vec<u64>,
 }
 

@@ -1,5 +1,5 @@
-//! A run as a reader can play it: what every host shows from moment to moment, and what is under way between them. All of it is
-//! read from the run's own record.
+//! The timeline that the player shows: the state of each host over time and the messages in flight between hosts. All
+//! data comes from the run's recording.
 
 use std::time::Duration;
 
@@ -13,34 +13,34 @@ use super::messages::{self, Message};
 use super::{clients, nodes};
 use crate::report::story::ReportContext;
 
-/// A value of the lesson, with what the node says of it, such as its version.
+/// A lesson value that a host holds, with details such as its version.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub(super) struct StoredValue {
-    /// Its place among the lesson's values, which gives it its colour.
+    /// The index into the lesson's values, which also determines the color.
     pub(super) value: usize,
-    /// What stands before it: the name of its link, where a lesson has several.
+    /// The name of the link, shown before the value. Empty unless the lesson has several links.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(super) of: String,
-    /// What stands behind it: its version.
+    /// The version, shown after the value. Empty if no version is shown.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(super) version: String,
 }
 
-/// What a host shows at a moment.
+/// The state that the diagram shows for a host at one point in time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub(super) struct HostView {
-    /// A node's role, or what a client does.
+    /// A node's role, or a client's current activity.
     pub(super) role: String,
     /// Whether the node considers itself the leader.
     pub(super) is_leader: bool,
     /// Whether `holds` is the last value that the node received, because the node does not report its state.
     #[serde(skip)]
     pub(super) is_inferred: bool,
-    /// What it has.
+    /// The values that the host holds.
     pub(super) holds: Vec<StoredValue>,
 }
 
-/// A time in which two groups of nodes can't reach one another.
+/// A network partition: a period in which two groups of nodes cannot reach each other.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Partition {
     pub(super) from: u64,
@@ -48,18 +48,19 @@ pub(super) struct Partition {
     pub(super) sides: Vec<Vec<String>>,
 }
 
-/// A run, from the moment on at which its lesson begins. Times are milliseconds of the run.
+/// The timeline of a run, starting at the lesson's start time. Times are in milliseconds since the start of the run.
 pub(super) struct Playback {
     pub(super) start_ms: u64,
     pub(super) end_ms: u64,
-    /// Each host with what it shows from when on; the first view is that of the beginning.
+    /// Each host's name and its views, each paired with its start time. The first view is the state when playback
+    /// starts.
     pub(super) hosts: Vec<(String, Vec<(u64, HostView)>)>,
     pub(super) messages: Vec<Message>,
     pub(super) partitions: Vec<Partition>,
     pub(super) events: Vec<Event>,
 }
 
-/// What a reader calls a host.
+/// Returns the name that the lesson shows for a host.
 pub(super) fn display_name(host: &str) -> String {
     if host == REDIS { "Redis".to_owned() } else { host.to_owned() }
 }
@@ -78,7 +79,7 @@ impl Playback {
         let mut hosts = nodes::node_views(lesson, run, &flights);
         hosts.extend(clients::client_views(lesson, run));
         for (name, views) in &mut hosts {
-            // what a client did before is not part of the lesson
+            // A client's activity before the start time is not part of the lesson.
             if lesson.clients.contains(&name.as_str()) {
                 views.retain(|(at_ms, _)| *at_ms > start_ms);
             }
@@ -91,7 +92,7 @@ impl Playback {
         Playback { start_ms, end_ms, hosts, messages, partitions: collect_partitions(run, end_ms), events }
     }
 
-    /// What a host shows at a moment.
+    /// Returns the view of the host `name` at time `at_ms`.
     pub(super) fn view_at(&self, name: &str, at_ms: u64) -> &HostView {
         let views = self.hosts.iter().find(|(host, _)| host == name).map(|(_, views)| views);
         let views = views.expect("a lesson names only hosts that are in its run");
@@ -104,7 +105,7 @@ impl Playback {
     }
 }
 
-/// What came before is one view: that of the beginning.
+/// Replaces all views up to the time `start_ms` with a single initial view that starts at `start_ms`.
 fn collapse_views_before(views: &mut Vec<(u64, HostView)>, start_ms: u64) {
     let initial_index = views.iter().rposition(|(at, _)| *at <= start_ms);
     let initial_view = initial_index.map_or_else(HostView::default, |at| views[at].1.clone());
@@ -112,6 +113,7 @@ fn collapse_views_before(views: &mut Vec<(u64, HostView)>, start_ms: u64) {
     views.insert(0, (start_ms, initial_view));
 }
 
+/// Returns the partitions that start no later than `end_ms`.
 fn collect_partitions(run: &ReportContext<'_>, end_ms: u64) -> Vec<Partition> {
     let partitions = run.case.schedule.iter().filter_map(|step| match &step.fault {
         Fault::Cut { sides, .. } => Some(Partition { from: step.at_ms, to: step.ends_ms(), sides: sides.clone() }),

@@ -1,4 +1,4 @@
-//! A quorum that orders writes by timestamp loses a write under clock skew.
+//! The lesson on quorums: a quorum system that orders writes by timestamp loses a write under clock skew.
 
 use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
 

@@ -1,4 +1,4 @@
-//! A Raft follower that answers reads locally returns a stale read.
+//! The lesson on Raft: a follower that serves reads locally returns a stale read.
 
 use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
 

@@ -1,5 +1,5 @@
-//! The picture of a moment: hosts as boxes with what they have, what is under way between them, and where the network is cut. The
-//! player moves the same elements.
+//! Renders the diagram for one point in time: hosts with their stored values, messages in flight, and network
+//! partitions. The player animates the same HTML elements.
 
 use maud::{Markup, html};
 
@@ -7,10 +7,13 @@ use super::lesson::Lesson;
 use super::messages::Message;
 use super::playback::{HostView, Partition, Playback, StoredValue};
 
-/// A place in the picture, in percent of its width and height.
+/// A position in the diagram, as percentages of its width and height.
 type Position = (f64, f64);
 
-/// The run at a moment; `is_template` leaves in what belongs to other moments, for the player to show and hide.
+/// Renders the diagram at time `at`.
+///
+/// If `is_template` is true, the diagram is a template for the player. It then includes every partition, for the player
+/// to show and hide, and no messages.
 pub(super) fn at(lesson: &Lesson, playback: &Playback, at: u64, is_template: bool) -> Markup {
     let position_of = |name: &str| host_position(lesson, name);
     let partitions =
@@ -43,7 +46,7 @@ fn host_position(lesson: &Lesson, name: &str) -> Position {
     (f64::from(*x), f64::from(*y))
 }
 
-/// Between which hosts a message passes in this run.
+/// Returns each pair of hosts that exchange at least one message in this run.
 fn connected_pairs(playback: &Playback) -> Vec<(&str, &str)> {
     let host_index_pair = |message: &'_ Message| -> (usize, usize) {
         let host_index = |name: &str| playback.hosts.iter().position(|(host, _)| host == name).unwrap_or_default();
@@ -56,7 +59,8 @@ fn connected_pairs(playback: &Playback) -> Vec<(&str, &str)> {
     links.into_iter().map(|(a, b)| (playback.hosts[a].0.as_str(), playback.hosts[b].0.as_str())).collect()
 }
 
-/// A wall between the middles of two sides, across the way from one to the other.
+/// Returns the endpoints of the line that represents a partition. The line is horizontal or vertical, and lies halfway
+/// between the centers of the two sides.
 fn partition_line(lesson: &Lesson, partition: &Partition) -> (Position, Position) {
     let center_of = |side: &Vec<String>| -> Position {
         let positions: Vec<Position> = side.iter().map(|name| host_position(lesson, name)).collect();
@@ -105,7 +109,10 @@ fn render_message(lesson: &Lesson, message: &Message, at_ms: u64) -> Markup {
     }
 }
 
-/// How much of its way a message has behind it. At a cut it ends or waits, until the second half of its way.
+/// Returns the fraction of its path that a message has covered at time `at_ms`.
+///
+/// A lost message stops at the midpoint. A message that a partition delays waits at the midpoint, and then covers the
+/// second half just in time for its arrival.
 fn message_progress(message: &Message, at_ms: u64) -> f64 {
     let fraction_of_latency = |duration_ms: u64| {
         f64::from(u32::try_from(duration_ms).unwrap_or(u32::MAX))

@@ -1,4 +1,4 @@
-//! A lesson's runs, done and described: what a page needs of each.
+//! Executes the runs of a lesson and collects the data that the page needs for each run.
 
 use serde::Serialize;
 
@@ -12,13 +12,13 @@ use crate::registry::Registry;
 use crate::report::story::ReportContext;
 use crate::report::{Report, words};
 
-/// What can be answered to a question, as the run has it.
+/// One choice of a quiz question. The run determines whether the choice is correct.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Choice {
     pub(super) text: String,
     pub(super) reply: String,
     pub(super) is_right: bool,
-    /// The reply without the grade.
+    /// The reply without the leading "Correct." or "Incorrect."
     #[serde(skip)]
     pub(super) explanation: String,
 }
@@ -31,30 +31,33 @@ impl Choice {
     }
 }
 
-/// A question where it stands.
+/// A quiz question with its choices, attached to an event of the run.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct QuizQuestion {
-    /// The place of the event after which it stands.
+    /// The index of the event after which the question is shown.
     pub(super) event: usize,
+    /// The text of the question.
     pub(super) asks: &'static str,
     pub(super) choices: Vec<Choice>,
+    /// The text shown after the reader has picked a choice.
     pub(super) then: &'static str,
-    /// Whether the picture would give the answer away.
+    /// Whether the diagram must be covered because it would reveal the correct choice.
     pub(super) covers: bool,
 }
 
-/// A run of a lesson that was done.
+/// A completed run of a lesson, with its notes and quiz questions.
 pub(super) struct LessonRun {
     pub(super) scenario: &'static Scenario,
     pub(super) capsule: Capsule,
     pub(super) playback: Playback,
-    /// What is said beside each event.
+    /// The note for each event, if it has one, indexed like the playback's events.
     pub(super) notes: Vec<Option<&'static str>>,
     pub(super) questions: Vec<QuizQuestion>,
 }
 
 impl LessonRun {
-    /// Runs it. What the lesson says of it has to be in the run: an `Err` names what is not.
+    /// Executes the run. Returns an error if the plan cannot be run, or if a note or question refers to an event that
+    /// did not occur.
     pub(super) fn execute(
         lesson: &Lesson,
         scenario: &'static Scenario,
@@ -98,6 +101,7 @@ impl LessonRun {
     }
 }
 
+/// Returns `plan` with the given change applied.
 fn apply_variation(mut plan: Plan, variation: &Variation) -> Plan {
     match variation {
         Variation::None => {}
@@ -129,7 +133,8 @@ fn build_choices(
     }
 }
 
-/// Each node, with what it stores at that moment.
+/// Returns one choice per node, plus "none of them". A node is a correct choice if it stores `value` at the time of the
+/// event.
 fn node_choices(lesson: &Lesson, playback: &Playback, event_index: usize, value: &str) -> Vec<Choice> {
     let at_ms = playback.events[event_index].at;
     let nodes = playback.hosts.iter().map(|(name, _)| name).filter(|name| !lesson.clients.contains(&name.as_str()));
@@ -151,7 +156,8 @@ fn node_choices(lesson: &Lesson, playback: &Playback, event_index: usize, value:
     nodes.map(make_choice).chain([none_choice]).collect()
 }
 
-/// Each value, with what the next read is answered.
+/// Returns one choice per lesson value. The correct choice is the result of the first read that completes after the
+/// event.
 fn next_read_choices(lesson: &Lesson, playback: &Playback, event: usize) -> Result<Vec<Choice>, String> {
     let read_response = playback.events[event..].iter().find(|event| event.read.is_some());
     let read_response = read_response.ok_or("no read completes after the question")?;

@@ -1,25 +1,26 @@
-//! The planted bugs, as data: each a system with one rule left out, beside the right one. A new bug is one line here.
+//! The list of buggy variants. Each variant is a system with one deliberate bug, paired with its correct
+//! implementation. To add a bug, add one line to the list.
 
 use crate::judge::signature::Signature;
 use crate::registry::{Registry, Unknown};
 
-/// A planted bug: where to look for it, and what is seen there.
+/// A deliberate bug, the conditions that trigger it and the anomalies that it causes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Bug {
-    /// The system with the bug.
+    /// The name of the buggy variant.
     pub system: &'static str,
-    /// The system without it.
+    /// The name of the correct implementation.
     pub twin: &'static str,
-    /// What clients do.
+    /// The name of the workload that triggers the bug.
     pub workload: &'static str,
-    /// The faults that bring it out, `none` if it needs none.
+    /// The nemeses that trigger the bug, or `none` if no fault is needed.
     pub nemesis: &'static str,
-    /// The anomalies by which it shows, each of them enough.
+    /// The anomalies that the bug causes. Any one of them counts as a detection.
     pub anomalies: &'static [&'static str],
 }
 
 impl Bug {
-    /// Whether `registry` has everything that it names.
+    /// Checks that `registry` contains the bug's systems, workload and nemeses.
     pub fn check_registered(&self, registry: &Registry) -> Result<(), Unknown> {
         registry.system(self.system)?;
         registry.system(self.twin)?;
@@ -28,7 +29,7 @@ impl Bug {
         Ok(())
     }
 
-    /// Whether it shows by such a finding.
+    /// Returns `true` if `signature` has one of the bug's expected anomalies.
     pub fn is_detected_by(&self, signature: &Signature) -> bool {
         self.anomalies.contains(&signature.anomaly.as_str())
     }
@@ -44,7 +45,7 @@ const TWO_LOCK_HOLDERS: &[&str] = &["non-linearizable", "stale-read", "token-not
 const LOST_APPENDS: &[&str] = &["incompatible-order", "G0-process", "G0-realtime", "G1c-realtime", "G-single-realtime"];
 const SKEWED_READS: &[&str] = &["G-single", "G-single-realtime", "G2-item", "incompatible-order"];
 
-/// All of them.
+/// All deliberate bugs.
 pub const BUGS: &[Bug] = &[
     bug("redis-stale-cache", "redis", "register", "none", STALE),
     bug("redis-everysec", "redis", "set", "power-loss", LOST),

@@ -1,5 +1,7 @@
-//! The table of planted bugs: a row a bug. Other programs read it as it is; what people read is made from it, so that a bug can be
-//! looked for again, with other seeds, while the rows of the others stay.
+//! Formats the detection results as a table with one row per bug.
+//!
+//! The human-readable output is derived from the machine-readable table. One bug can therefore be retested with other
+//! seeds while the other rows stay unchanged.
 
 use std::collections::BTreeSet;
 
@@ -33,13 +35,15 @@ const COLUMNS: [&str; 20] = [
     "right",
 ];
 
-/// A table without rows.
+/// Returns a table that has the column names but no rows.
 pub fn empty_table() -> Table {
     Table::new(&COLUMNS)
 }
 
-/// How a bug fared, and its witness where one was looked for. An empty cell is not known, a wait longer than a block, or not
-/// asked for.
+/// Returns the machine-readable row for a bug, including its shrunk example if there is one.
+///
+/// An empty cell means that the value is unknown or was not measured, or that detection took longer than one block of
+/// seeds.
 pub fn row(bug_result: &BugResult, example: Option<ExampleSize>) -> Vec<String> {
     let or_empty = |value: Option<u64>| value.map(|value| value.to_string()).unwrap_or_default();
     let bug = bug_result.bug;
@@ -68,13 +72,13 @@ pub fn row(bug_result: &BugResult, example: Option<ExampleSize>) -> Vec<String> 
     cells
 }
 
-/// Whether a row is that of a bug.
+/// Returns `true` if `row` is the row for `bug`.
 pub fn is_row_for(row: Row<'_>, bug: &Bug) -> bool {
     [row.text("bug"), row.text("workload"), row.text("nemesis")] == [bug.system, bug.workload, bug.nemesis]
 }
 
-/// A table with the rows of `newer` in place of its own of the same bugs, in the order of the bugs. What is no bug any more has
-/// no row.
+/// Merges two tables in the order of the bug list, preferring the rows of `newer`. Rows for bugs that no longer exist
+/// are dropped.
 pub fn merge_tables(older: &Table, newer: &Table) -> Table {
     let find_row = |table: &Table, bug: &Bug| {
         let index = table.rows().position(|row| is_row_for(row, bug))?;
@@ -97,7 +101,7 @@ const DISPLAY_COLUMNS: [&str; 8] = [
     "false positives",
 ];
 
-/// A table for people.
+/// Converts the machine-readable table to a human-readable table.
 pub fn display_table(table: &Table) -> Table {
     Table { rows: table.rows().map(|row| display_row(row).to_vec()).collect(), ..Table::new(&DISPLAY_COLUMNS) }
 }
@@ -128,7 +132,7 @@ fn display_row(row: Row<'_>) -> [String; 8] {
     ]
 }
 
-/// The anomaly that it was first found by.
+/// Formats the first anomaly that detected the bug, or lists the expected anomalies if the bug was missed.
 fn format_anomaly(row: Row<'_>) -> String {
     if !row.text("anomaly").is_empty() {
         return row.text("anomaly").to_owned();
@@ -138,7 +142,8 @@ fn format_anomaly(row: Row<'_>) -> String {
     format!("MISSED ({expected})")
 }
 
-/// `3 (2–5)`: the median, and its 95 % interval, which takes six blocks.
+/// Formats the median number of seeds needed and its 95% confidence interval, as in `3 (2–5)`. The interval requires at
+/// least six blocks.
 fn format_seeds_needed(row: Row<'_>) -> String {
     let cell = |column| match row.text(column) {
         "" => format!(">{}", row.text("block")),
@@ -150,7 +155,7 @@ fn format_seeds_needed(row: Row<'_>) -> String {
     cell("wait_median")
 }
 
-/// How a bug fared, on one line, as soon as it is known.
+/// Formats one bug's result as a single progress line.
 pub fn progress_line(bug_result: &BugResult) -> String {
     let table = Table { rows: vec![row(bug_result, None)], ..empty_table() };
     let [.., anomaly, detections, _, _, false_positives] =
@@ -167,7 +172,8 @@ pub fn progress_line(bug_result: &BugResult) -> String {
     )
 }
 
-/// How the bugs and their twins fared, and how large the witnesses are, a line each.
+/// Returns one line with the counts of detected bugs, missed bugs and false positives, and a second line with the
+/// median size of the shrunk examples, if there are any.
 pub fn summary(table: &Table) -> Vec<String> {
     let count = |column: &str, is_zero: bool| table.rows().filter(|row| (row.text(column) == "0") == is_zero).count();
     let (total, missed, false_positives) = (table.rows.len(), count("found", true), count("alarms", false));
@@ -199,7 +205,7 @@ fn parse_example_size(row: Row<'_>) -> Option<ExampleSize> {
     Some(ExampleSize { faults: size("witness_faults")?, operations: size("witness_operations")?, is_minimal })
 }
 
-/// The page for people.
+/// Renders the results as a Markdown page.
 pub fn markdown(table: &Table, skipped: &[String]) -> String {
     let mut text = format!(
         "{INTRODUCTION}\n{}\n\n{}\n## Columns\n\n{METHOD}",
@@ -243,7 +249,7 @@ mod tests {
     use crate::planted_bugs::SignaturesByCell;
     use crate::planted_bugs::bugs::BUGS;
 
-    /// How a bug fared that no seed found.
+    /// Returns the result for a bug that no seed detected.
     fn missed_result(bug_index: usize) -> BugResult {
         BugResult::from_runs(
             BUGS[bug_index],
@@ -251,7 +257,7 @@ mod tests {
         )
     }
 
-    /// The table of so many bugs that no seed found, with witnesses of such sizes.
+    /// Returns a table of missed bugs whose examples have the given numbers of faults and operations.
     fn table(sizes: &[(usize, usize)]) -> Table {
         let row = |(bug, &(faults, operations))| {
             row(&missed_result(bug), Some(ExampleSize { faults, operations, is_minimal: true }))

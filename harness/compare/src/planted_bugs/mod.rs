@@ -1,13 +1,13 @@
-//! Is every planted bug found, and is nothing found where there is none?
+//! Checks that netsplit detects every deliberate bug and reports nothing for the correct implementations.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`bugs`] | the bugs and their right twins, as data |
-//! | [`describe`] | the tables |
+//! | [`bugs`] | Lists the buggy variants and their correct implementations. |
+//! | [`describe`] | Formats the result tables. |
 //!
-//! Bug and twin are run with the same seeds: the same operations at the same times, through faults that were drawn alike.
-//! A bug is *found* in a run that contradicts its claim by one of the anomalies that it is known for; an *alarm* is any
-//! finding at all in a run of a twin.
+//! A variant and its correct implementation run with the same seeds, so they get the same operations at the same times
+//! and similar faults. A bug is *detected* if a run violates the variant's claim with one of the bug's expected
+//! anomalies. Any finding in a run of the correct implementation is a *false positive*.
 
 pub mod bugs;
 pub mod describe;
@@ -27,24 +27,25 @@ use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_campaign::statistics::{TimeToDetection, time_to_detection};
 use netsplit_campaign::{SweepError, counterexamples};
 
-/// The length of a run's main phase: shorter runs miss what takes several faults.
+/// The length of a run's main phase. Shorter runs miss bugs that need several faults.
 const RUN_LENGTH: Duration = Duration::from_secs(15);
 
-/// What every run of a cell showed, seed by seed from zero: a bug's, or that of a twin, which may be that of several bugs.
+/// The signatures found in each cell's runs, indexed by seed. Several bugs may share the cell of one correct
+/// implementation.
 pub type SignaturesByCell = BTreeMap<Cell, Vec<Vec<Signature>>>;
 
 impl Bug {
-    /// Its own cell, and its twin's.
+    /// Returns the cell of the buggy variant and the cell of the correct implementation.
     pub fn cells(&self) -> [Cell; 2] {
         [self.system, self.twin].map(|system| Cell::new(system, self.workload, self.nemesis))
     }
 
-    /// The first of these findings by which it shows.
+    /// Returns the first signature that counts as a detection of this bug.
     pub(crate) fn find_detection(&self, signatures: &[Signature]) -> Option<Signature> {
         signatures.iter().find(|signature| self.is_detected_by(signature)).cloned()
     }
 
-    /// The first of the seeds up to `last_seed` in which it shows, and how.
+    /// Runs seeds 0 through `last_seed`, and returns the first seed that detects the bug along with its signature.
     pub fn first_detection(&self, last_seed: u64, registry: &Registry) -> Result<Option<(u64, Signature)>, SweepError> {
         let [buggy_cell, _] = self.cells();
         for seed in 0..=last_seed {
@@ -60,7 +61,8 @@ fn params(cell: &Cell, seed: u64) -> RunParams {
     RunParams { cell: cell.clone(), size: cell::RunSize::with_length(RUN_LENGTH), seed, cluster: None }
 }
 
-/// Looks for a bug with so many seeds, in what `runs` has not yet of it and its twin.
+/// Runs the buggy variant and its correct implementation with `seeds` seeds each. Cells that are already in `runs` are
+/// not run again.
 pub fn test_bug(
     bug: Bug,
     seeds: u64,
@@ -77,29 +79,29 @@ pub fn test_bug(
     Ok(BugResult::from_runs(bug, runs))
 }
 
-/// Its name in version 0.1.0.
+/// The name of [`BugResult`] in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "renamed to `BugResult`")]
 pub type Fared = BugResult;
 
-/// How a bug fared.
+/// The detection results for one bug.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BugResult {
-    /// The bug.
+    /// The bug that was tested.
     pub bug: Bug,
-    /// How many seeds were run.
+    /// The number of seeds that were run.
     pub seeds: u64,
-    /// How many of them found it.
+    /// The number of seeds that detected the bug.
     pub found: u64,
-    /// The first that did, and what it showed.
+    /// The first seed that detected the bug, and the signature of the finding.
     pub first: Option<(u64, Signature)>,
-    /// How many seeds it takes.
+    /// The number of seeds needed to detect the bug.
     pub time_to_detection: TimeToDetection,
-    /// How many runs of the twin showed anything, and the first: its seed and what.
+    /// The number of false positives in the correct implementation, and the seed and signature of the first one.
     pub alarms: (u64, Option<(u64, Signature)>),
 }
 
 impl BugResult {
-    /// Counts what the runs of `bug` and its twin showed.
+    /// Computes the result from the runs of `bug` and of its correct implementation.
     pub fn from_runs(bug: Bug, runs: &SignaturesByCell) -> BugResult {
         let [buggy_runs, correct_runs] = bug.cells().map(|cell| runs[&cell].as_slice());
         let detections: Vec<Option<Signature>> =
@@ -122,44 +124,45 @@ impl BugResult {
         }
     }
 
-    /// Found, and its twin is silent.
+    /// Returns `true` if the bug was detected and the correct implementation had no false positives.
     pub fn passed(&self) -> bool {
         self.found > 0 && self.alarms.0 == 0
     }
 }
 
-/// A bug's smallest witness.
+/// The size of a bug's shrunk counterexample.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ExampleSize {
-    /// How many faults it has.
+    /// The number of faults.
     pub faults: usize,
-    /// How many operations, beside those of its set-up and the final reads.
+    /// The number of operations, excluding setup operations and final reads.
     pub operations: usize,
-    /// Whether it is known that nothing can be left out.
+    /// Whether the shrinker confirmed that nothing more can be removed.
     pub is_minimal: bool,
 }
 
-/// The most faults that the median witness is to have.
+/// The target for the median number of faults in a shrunk example. The median must not exceed it.
 pub const MAX_MEDIAN_FAULTS: usize = 3;
 
-/// The most operations that it is to have.
+/// The target for the median number of operations in a shrunk example. The median must not exceed it.
 pub const MAX_MEDIAN_OPERATIONS: usize = 8;
 
-/// How large the witnesses of all bugs are.
+/// The median size of the shrunk examples of all bugs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Medians {
-    /// How many there are.
+    /// The number of examples.
     pub witnesses: usize,
-    /// How many of them are known to be minimal.
+    /// The number of examples that are known to be minimal.
     pub minimal: usize,
-    /// The median of their faults.
+    /// The median number of faults.
     pub faults: usize,
-    /// The median of their operations.
+    /// The median number of operations.
     pub operations: usize,
 }
 
 impl Medians {
-    /// Of these witnesses; `None` of none. Of two middle ones the larger is taken.
+    /// Computes the medians, or returns `None` if there are no examples. For an even count, uses the larger of the two
+    /// middle values.
     pub fn from_examples(examples: &[ExampleSize]) -> Option<Medians> {
         let median = |size: fn(&ExampleSize) -> usize| {
             let mut sizes: Vec<usize> = examples.iter().map(size).collect();
@@ -174,16 +177,16 @@ impl Medians {
         })
     }
 
-    /// Whether they are as small as they are to be.
+    /// Returns `true` if both medians are within their targets.
     pub fn meet_targets(&self) -> bool {
         self.faults <= MAX_MEDIAN_FAULTS && self.operations <= MAX_MEDIAN_OPERATIONS
     }
 }
 
-/// As many candidates does the search for a witness ask about.
+/// The maximum number of candidate plans to try when shrinking an example.
 pub const MAX_CANDIDATES: usize = 4000;
 
-/// Shrinks the first run that found a bug; `None` if none did.
+/// Shrinks the first run that detected the bug and returns its size. Returns `None` if the bug was missed.
 pub fn shrink_example(
     bug_result: &BugResult,
     registry: &Registry,

@@ -1,12 +1,13 @@
-//! The CPU time of this process and of all that it started and that has ended, which a run's programs have when it is over.
+//! Measures the CPU time of this process and of its terminated children. The programs of a run have all terminated when
+//! the run ends.
 
 use std::fs;
 use std::time::Duration;
 
-/// Linux counts in hundredths of a second wherever it shows times to programs.
+/// The unit of the CPU times that Linux reports to user space, which is always 1/100 of a second.
 const TICK: Duration = Duration::from_millis(10);
 
-/// A moment, by the CPU time that was taken up to it.
+/// A snapshot of the CPU time used so far.
 #[derive(Clone, Copy)]
 pub(super) struct CpuInstant(Duration);
 
@@ -17,13 +18,14 @@ impl CpuInstant {
         )
     }
 
-    /// What was taken since then.
+    /// Returns the CPU time used since this snapshot.
     pub(super) fn elapsed(self) -> Duration {
         CpuInstant::now().0.saturating_sub(self.0)
     }
 }
 
-/// The fields 14 to 17 of `proc(5)`. The second one is the program's name, which may have spaces.
+/// Sums fields 14 to 17 of `/proc/self/stat` (see `proc(5)`). Parsing starts after field 2, the program name, which may
+/// contain spaces.
 fn parse_cpu_time(stat: &str) -> Option<Duration> {
     let (_, after_name) = stat.rsplit_once(')')?;
     let times = after_name.split_whitespace().skip(11).take(4);

@@ -1,5 +1,7 @@
-//! The table of servers. Other programs read it as it is; what people read is made from it, so that the row of one server can be made
-//! again while the others stay.
+//! Formats the results for real servers.
+//!
+//! The human-readable output is derived from the machine-readable table. One server can therefore be measured again
+//! while the other rows stay unchanged.
 
 use maud::{Markup, html};
 use netsplit_checker::escape;
@@ -14,15 +16,15 @@ use crate::report::{count, escaped_for_markdown};
 use crate::shrink::Size;
 use netsplit_report::table::{Row, Table};
 
-/// The table for other programs, and the page, in the folder of the comparison.
+/// The file name of the machine-readable table, in the comparison's directory.
 pub const TABLE_FILE: &str = "servers.csv";
-/// See [`TABLE_FILE`].
+/// The file name of the Markdown page, in the comparison's directory.
 pub const PAGE_FILE: &str = "servers.md";
 
-/// What a server costs, in the order of [`costs::HEADINGS`].
+/// The names of the cost columns, in the order of [`costs::HEADINGS`].
 const COST_COLUMNS: [&str; 3] = ["machines", "outage", "far_write"];
 
-/// A table with the one row of a server. An empty cell is not known.
+/// Returns a machine-readable table with the single row for one server. An empty cell means unknown.
 pub fn row(result: &ServerResult) -> Table {
     let ServerResult { server, version, date, runs, smallest, holds, costs } = result;
     let size = smallest.as_ref().map(|shrunk| Size::from_plan(&shrunk.trial.case));
@@ -62,7 +64,8 @@ fn or_empty(value: Option<impl ToString>) -> String {
     value.map(|value| value.to_string()).unwrap_or_default()
 }
 
-/// The rows of `older`, with those of `newer` in the place of the same versions of the same servers.
+/// Merges two tables. A row in `newer` replaces the row in `older` for the same server and version. If the columns
+/// differ, `older` is discarded.
 pub fn merge_tables(older: &Table, newer: &Table) -> Table {
     if older.head != newer.head {
         return newer.clone();
@@ -73,7 +76,7 @@ pub fn merge_tables(older: &Table, newer: &Table) -> Table {
     Table { head: newer.head.clone(), rows }
 }
 
-/// A row, with what is known of its server.
+/// A table row together with the definition of its server.
 struct ServerRow<'t> {
     row: Row<'t>,
     server: &'static BuiltInServer,
@@ -87,7 +90,7 @@ fn server_rows(table: &Table) -> impl Iterator<Item = ServerRow<'_>> {
     })
 }
 
-/// The heads of [`ServerRow::result_cells`].
+/// The column headings for [`ServerRow::result_cells`].
 const RESULT_HEADINGS: [&str; 3] = ["result", "smallest failing run", "stronger setting"];
 const SOURCE_HEADINGS: [&str; 2] = ["documented guarantee", "published finding"];
 
@@ -99,7 +102,7 @@ const METHOD: &str = "netsplit ran each unmodified server with the default fault
 const CAVEATS: &str = "Several servers run with shorter timeouts than their defaults. `netsplit plan NAME --json` prints each \
      configuration. A simulated power loss keeps only the data that fsync(2) guarantees, and a real file system may keep more.";
 
-/// For a terminal.
+/// Returns the human-readable table for the terminal.
 pub fn display_table(table: &Table) -> Table {
     table_per_server(table, &RESULT_HEADINGS, |server| server.result_cells().to_vec())
 }
@@ -109,7 +112,7 @@ fn table_per_server(table: &Table, headings: &[&str], cells: impl Fn(&ServerRow<
     Table { rows, ..Table::new(&[&["server"], headings].concat()) }
 }
 
-/// Renders the page for people: a summary, one section for each finding, the costs and the method.
+/// Renders the Markdown page: a summary, one section for each finding, the costs and the method.
 pub fn markdown(table: &Table) -> String {
     let summary = table_per_server(table, &["result", "seed"], |server| server.summary().to_vec()).markdown();
     let findings: String = server_rows(table).map(|server| server.section()).collect();
@@ -140,7 +143,7 @@ fn explanation(anomaly: &str) -> &'static str {
     }
 }
 
-/// The part of the comparison's page; nothing where no server was measured.
+/// Renders the real-servers section of the comparison page, or nothing if no server was measured.
 pub(crate) fn html(table: &Table) -> Markup {
     html! {
         @if !table.rows.is_empty() {
@@ -255,7 +258,8 @@ impl ServerRow<'_> {
         format!("{faults}, {}{minimality_note}", count(operations, "operation"))
     }
 
-    /// Programs see the date, and may do other things on another one.
+    /// Returns the command that reproduces the result. It pins the date, because programs can read the date and may
+    /// behave differently on another day.
     fn command(&self) -> String {
         let seeds = match self.row.text("first_seed") {
             "" => format!("0..{}", self.row.text("judged")),

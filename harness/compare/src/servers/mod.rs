@@ -1,13 +1,13 @@
-//! Does what was published of well-known servers show here, and is it gone with the setting that is said to hold?
+//! Reproduces published findings in well-known servers, and checks that a stronger setting prevents them.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`describe`] | the tables |
-//! | `cpu` | what a search took, programs and all |
+//! | [`describe`] | Formats the result tables. |
+//! | `cpu` | Measures the CPU time of a search, including the server processes. |
 //!
-//! A server is run with the seeds of `netsplit run` until its finding shows. That run is shrunk, and the setting that is said to hold is run
-//! with the same seeds and more. Each of the three has a third of the budget: how far they come hangs on the machine, but not what
-//! a run shows.
+//! A server runs with the same seeds as `netsplit run` until its finding appears. The failing run is then shrunk.
+//! Finally, the stronger setting runs with the same seeds and possibly more. Each of the three phases gets a third of
+//! the budget. The speed of the machine affects how far a phase gets, but not the result of any run.
 
 mod cpu;
 pub mod describe;
@@ -32,59 +32,60 @@ use crate::shrink::{Options, Shrunk, shrink};
 use cpu::CpuInstant;
 use netsplit_campaign::SweepError;
 
-/// What runs of the seeds from 0 showed.
+/// The combined results of consecutive seeds, starting at seed 0.
 #[derive(Clone, Debug, Default)]
 pub struct SeedResults {
-    /// How many were made.
+    /// The number of runs that were executed.
     pub made: u64,
-    /// How many could be judged.
+    /// The number of runs with a conclusive result.
     pub judged: u64,
-    /// How many broke a promise.
+    /// The number of runs that violated a guarantee.
     pub broken: u64,
-    /// The first that did, and how.
+    /// The first failing run and its signature.
     pub first: Option<(Trial, Signature)>,
-    /// Why there was no other run, if one could not be made.
+    /// The error that ended the search, if a run could not be executed.
     pub not_run: Option<String>,
-    /// What they took.
+    /// The total CPU time of the runs.
     pub cpu: Duration,
 }
 
-/// How a server fared.
+/// The results for one server.
 #[derive(Clone, Debug)]
 pub struct ServerResult {
-    /// The server, as it is said to fail.
+    /// The server, in the configuration that is reported to fail.
     pub server: BuiltInServer,
-    /// What the program says of its version.
+    /// The version that the server program reports.
     pub version: String,
-    /// The day that its clocks showed.
+    /// The date on the simulated clocks.
     pub date: String,
-    /// Its runs, until one broke a promise.
+    /// The server's runs, up to the first violation.
     pub runs: SeedResults,
-    /// The smallest run that does; `None` also where two runs of it differ.
+    /// The shrunk failing run. `None` if no run failed or if shrinking failed, for example because the run is not
+    /// deterministic.
     pub smallest: Option<Shrunk>,
-    /// The setting that is said to hold, and its runs.
+    /// The stronger setting that should prevent the anomaly, and its runs.
     pub holds: Option<(&'static BuiltInServer, SeedResults)>,
-    /// Its machines, its outage when one of them dies, and a write over long links.
+    /// The number of hosts, the write downtime when a host fails, and the write latency over a WAN.
     pub costs: [String; 3],
 }
 
-/// How long a search may go on.
+/// The limits on the search for a finding.
 #[derive(Clone, Copy)]
 pub struct Budget<'a> {
-    /// The most seeds of one setting.
+    /// The maximum number of seeds per setting.
     pub seeds: u64,
-    /// CPU time for each server, with that of its programs.
+    /// The CPU time for each server, including the time of the server's processes.
     pub cpu: Duration,
-    /// Asked between two runs: after a yes there is no other.
+    /// Called between runs. Once it returns `true`, no further run starts.
     pub stop: &'a (dyn Fn() -> bool + Sync),
 }
 
-/// Those of which a finding is published.
+/// Returns the built-in servers that have a published finding.
 pub fn servers() -> impl Iterator<Item = &'static BuiltInServer> {
     BUILT_IN_CLUSTERS.iter().filter(|server| server.published.is_some())
 }
 
-/// Looks for what was published of a server.
+/// Tries to reproduce a server's published finding.
 pub fn reproduce_finding(
     server: &'static BuiltInServer,
     budget: Budget<'_>,
@@ -122,7 +123,7 @@ pub fn reproduce_finding(
     })
 }
 
-/// Runs seed after seed until `is_done`. A run is broken by what `is_relevant`.
+/// Runs consecutive seeds until `is_done` returns `true`. A run fails if `is_relevant` accepts one of its signatures.
 fn run_seeds(
     registry: &Registry,
     is_relevant: impl Fn(&Signature) -> bool,
@@ -147,14 +148,14 @@ fn run_seeds(
     Ok(runs)
 }
 
-/// The case that `netsplit run` has for a seed.
+/// Returns the case that `netsplit run` generates for `seed`.
 fn generate_case(seed: u64, registry: &Registry) -> Result<Case, BadConfig> {
     let defaults = Config::for_first_system(registry).expect("a built-in server has a workload");
     let (workload, nemesis) = choose(registry, registry.system(&defaults.system)?, seed, (None, None));
     Case::generate(seed, &Config { workload, nemesis, ..defaults }.with_default_load(seed, registry), registry)
 }
 
-/// The first number with dots that the program prints about itself.
+/// Runs the server's version command and returns the first dotted number in its output.
 fn query_version(server: &BuiltInServer) -> String {
     let [program, arguments @ ..] = server.server.version else { return String::new() };
     let output =

@@ -7,7 +7,7 @@ use netsplit_workloads::Workload;
 pub use nemeses::NEMESES;
 pub(crate) use nemeses::{NEMESIS_ENTRIES, NemesisEntry};
 
-/// The workloads; the first that a system serves is run if none is named.
+/// The built-in workloads. A system's default workload is the first entry that the system supports.
 pub const WORKLOADS: &[Workload] = &[
     netsplit_workloads::register::REGISTER,
     netsplit_workloads::retarget::RETARGET,

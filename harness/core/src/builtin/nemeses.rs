@@ -1,8 +1,8 @@
-//! The nemeses: one line each, which says where it is drawn if nobody names it.
+//! The table of built-in nemeses. Each entry also specifies where the nemesis is selected by default.
 
 use netsplit_nemesis::Nemesis;
 
-/// The nemeses, each with where it is drawn if nobody names it.
+/// The built-in nemeses, each with flags that specify where it is selected by default.
 pub(crate) const NEMESIS_ENTRIES: &[NemesisEntry] = &[
     family_entry(netsplit_nemesis::NONE),
     variant_entry(netsplit_nemesis::swarm::SWARM),
@@ -49,7 +49,7 @@ pub(crate) const NEMESIS_ENTRIES: &[NemesisEntry] = &[
     standalone_entry(netsplit_nemesis::lull::LULL),
 ];
 
-/// The nemeses.
+/// The built-in nemeses.
 pub const NEMESES: &[Nemesis] = &{
     let mut nemeses = [netsplit_nemesis::NONE; NEMESIS_ENTRIES.len()];
     let mut index = 0;
@@ -60,25 +60,29 @@ pub const NEMESES: &[Nemesis] = &{
     nemeses
 };
 
-/// A nemesis, and where it is drawn if nobody names it.
+/// A nemesis, with flags that specify where it is selected when the user does not choose a nemesis.
 #[derive(Clone, Copy)]
 pub(crate) struct NemesisEntry {
     pub(crate) nemesis: Nemesis,
+    /// Whether swarm runs can select this nemesis.
     pub(crate) in_swarms: bool,
+    /// Whether the comparison of systems has a row for this nemesis.
     pub(crate) in_comparison: bool,
 }
 
-/// A family of faults, or the usual way to draw it: swarms draw it, and the comparison has a row of it for each system.
+/// Creates the entry for a fault family, or for the family's default nemesis. Swarms can select it, and the comparison
+/// has a row for it for each system.
 const fn family_entry(nemesis: Nemesis) -> NemesisEntry {
     NemesisEntry { nemesis, in_swarms: true, in_comparison: true }
 }
 
-/// A mix, or one shape of what a family draws too: a row of its own would say the same again.
+/// Creates the entry for a mix of faults, or for a special case of a family. Swarms can select it, but a comparison row
+/// would duplicate the family's row.
 const fn variant_entry(nemesis: Nemesis) -> NemesisEntry {
     NemesisEntry { nemesis, in_swarms: true, in_comparison: false }
 }
 
-/// What [`crate::plan::default_mix`] puts beside the swarms.
+/// Creates the entry for a nemesis that [`crate::plan::default_mix`] runs separately from the swarms.
 const fn standalone_entry(nemesis: Nemesis) -> NemesisEntry {
     NemesisEntry { nemesis, in_swarms: false, in_comparison: false }
 }

@@ -1,4 +1,4 @@
-//! The bug that a capsule is kept for.
+//! Describes the bug that a regression capsule reproduces.
 
 use std::collections::BTreeSet;
 
@@ -7,38 +7,40 @@ use serde::{Deserialize, Serialize};
 
 use crate::judge::signature::Signature;
 
-/// The bug that a capsule is kept for.
+/// The bug that a regression capsule reproduces.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Bug {
-    /// The commit of the project when it was kept, with `-dirty` if there were changes beside it; `None` without git.
+    /// The project's git commit at the time the capsule was saved, with the suffix `-dirty` if there were uncommitted
+    /// changes. `None` if git was not available.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<String>,
-    /// What showed; `None` if that is not known, and whatever breaks a promise counts.
+    /// The signature of the observed violation. If this is `None`, any violation counts as the bug.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signature: Option<Signature>,
-    /// The ids of the faults that hit something.
+    /// The IDs of the faults that had an effect.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub faults: BTreeSet<u32>,
-    /// The operations that it takes, in the order in which they were invoked.
+    /// The operations needed to trigger the bug, in invocation order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub operations: Vec<RequiredOperation>,
 }
 
-/// An operation that a bug takes.
+/// An operation that is needed to trigger a bug.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RequiredOperation {
-    /// The node that it is asked of.
+    /// The node that the request is sent to.
     pub node: String,
-    /// What is asked.
+    /// The requested operation.
     pub op: Op,
-    /// Whether it has to be answered, too.
+    /// Whether the request must also receive a response.
     pub answered: bool,
 }
 
 impl Bug {
-    /// Whether what is shown of it as it is, is what it claims to be: a capsule may be untrusted.
+    /// Returns whether the fields that are printed unescaped contain only short, printable ASCII text. The capsule may
+    /// be untrusted.
     pub(crate) fn is_safe_to_print(&self) -> bool {
         let is_valid_name = |text: &String| text.len() <= 256 && text.chars().all(|c| c.is_ascii_graphic() || c == ' ');
         let names =

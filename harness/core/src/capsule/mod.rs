@@ -1,4 +1,5 @@
-//! The files of a run: `results/runs/<system>-<workload>-<nemesis>-<seed>/`, each written whole or not at all.
+//! Reads and writes the output files of a run, in `results/runs/<system>-<workload>-<nemesis>-<seed>/`. All files are
+//! written atomically.
 
 mod bug;
 mod latest;
@@ -24,86 +25,89 @@ use crate::recording::Recording;
 use crate::registry::Registry;
 use crate::untrusted::{self, sanitize};
 
-/// What every capsule says that it is.
+/// The value of the `what` field, which identifies a file as a capsule.
 const FILE_TYPE_MARKER: &str = "netsplit capsule";
 
-/// The version of what the engine shows to real programs. One that shows more of Linux than another may give other runs of the same plan.
+/// The version of the Linux interface that the engine exposes to real programs. Different engine versions may produce
+/// different runs for the same plan.
 const ENGINE_VERSION: u32 = 5;
 
-/// The largest capsule that is read, in bytes.
+/// The maximum size of a capsule file, in bytes.
 const MAX_CAPSULE_BYTES: u64 = 64 << 20;
 
-/// What the nodes of a run logged. It alone is left of a run that did not come to its end.
+/// The name of the file that contains the nodes' logs. It is the only output of a run that did not finish.
 pub const LOG_FILE: &str = "log.txt";
 
-/// The longest part of a folder's name that comes from the plan's nemesis, in characters.
+/// The maximum number of characters of the nemesis name that appear in a run's directory name.
 const MAX_NEMESIS_NAME_CHARS: usize = 100;
 
-/// A plan with the verdict and the digest that its run must give: the unit of replay.
+/// A replay file. It contains a plan, and the verdict and digest that running the plan must produce.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Capsule {
-    /// Says what the file is.
+    /// The file type marker, which is always `"netsplit capsule"`.
     pub what: String,
-    /// The version of netsplit that wrote it.
+    /// The version of netsplit that wrote the capsule.
     pub netsplit: String,
-    /// The version of the real Redis that it ran on, if it did.
+    /// The version of the real Redis server that the run used, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub redis_version: Option<String>,
-    /// The SHA-256 of each program that its nodes ran, if they were real ones.
+    /// The SHA-256 hash of each real program that the nodes ran.
     #[serde(default, skip_serializing_if = "ProgramDigests::is_empty")]
     pub programs: ProgramDigests,
-    /// The SHA-256 of the files of this machine that these programs have read, by their paths.
+    /// The SHA-256 hash of each host file that the programs read, keyed by path.
     #[serde(default, skip_serializing_if = "ProgramDigests::is_empty")]
     pub files: ProgramDigests,
-    /// The version of the engine that ran these programs: [`ENGINE_VERSION`], or 1 where it is missing.
+    /// The version of the engine that ran the programs (see [`ENGINE_VERSION`]). A missing value means version 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub engine: Option<u32>,
-    /// What the run shows.
+    /// The verdict of the run.
     pub verdict: Overall,
     /// The digest of the run.
     pub digest: String,
-    /// The bug that it is kept for, if it is kept for one. Only `--keep` and `--renew` write it; all other capsules are what
-    /// netsplit 0.1.0 reads, too, and that refuses these: it would hold their runs to the bytes alone.
+    /// The bug that this capsule reproduces, if it is a regression test. Only `--keep` and `--renew` write this field.
+    ///
+    /// netsplit 0.1.0 can read all other capsules. It rejects a capsule with this field, which is intended because it
+    /// would only compare the run byte for byte.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bug: Option<Bug>,
-    /// The plan.
+    /// The plan to execute.
     pub plan: Plan,
 }
 
-/// Why a file is no capsule that can be run here.
+/// The reason that a file cannot be loaded as a capsule.
 #[derive(Debug, thiserror::Error)]
 pub enum CapsuleError {
-    /// It can't be read, is no file, or is larger than any capsule.
+    /// The file is unreadable, is not a regular file, or exceeds the size limit.
     #[error("{0}")]
     Io(#[from] io::Error),
-    /// It is no JSON, or not a capsule's.
+    /// The file is not valid JSON, or does not match the capsule schema.
     #[error("line {line}: {reason}", line = .0.line(), reason = plain(.0))]
     Json(#[from] serde_json::Error),
-    /// It is JSON of something else.
+    /// The file is not marked as a netsplit capsule.
     #[error("line 1: not a netsplit capsule; a capsule starts with `\"what\": \"{FILE_TYPE_MARKER}\"`")]
     NotOurs,
-    /// It was written by another version.
+    /// The capsule uses a format that this version of netsplit does not support.
     #[error(
         "the capsule uses format {format}, but this version of netsplit supports only formats {FORMAT} and {PROGRAMS_FORMAT}; \
          replay it with {}, or run the seed again with `netsplit run`",
         writer(version)
     )]
     Format {
-        /// The format of its plan.
+        /// The format version of the capsule's plan.
         format: u64,
-        /// The version of netsplit that wrote it.
+        /// The version of netsplit that wrote the capsule.
         version: String,
     },
-    /// What it says of its run can't be.
+    /// The named field has an invalid value.
     #[error("the capsule's `{0}` field is invalid")]
     Field(&'static str),
-    /// Its plan can't be run.
+    /// The capsule's plan is invalid.
     #[error("the capsule's plan is invalid: {0}")]
     Plan(#[from] BadConfig),
 }
 
-/// Who wrote a capsule of another format.
+/// Describes the netsplit version that wrote a capsule with an unsupported format.
 fn writer(version: &str) -> String {
     if version == env!("CARGO_PKG_VERSION") {
         return format!("the build of netsplit {version} that wrote it");
@@ -111,14 +115,15 @@ fn writer(version: &str) -> String {
     format!("netsplit {version}, which wrote it")
 }
 
-/// The parser's reason without its position, which is printed apart; it quotes the file, so it is made fit for a terminal.
+/// Returns the parser's error message without the position, which is printed separately. The message quotes the file,
+/// so it is sanitized for the terminal.
 fn plain(error: &serde_json::Error) -> String {
     let text = error.to_string();
     let reason = text.rsplit_once(" at line ").map_or(text.as_str(), |(reason, _)| reason);
     sanitize(reason, 300)
 }
 
-/// What of a capsule every version of netsplit can read.
+/// The capsule fields that every version of netsplit can read.
 #[derive(Deserialize)]
 #[serde(expecting = "a netsplit capsule")]
 struct Header {
@@ -134,21 +139,21 @@ struct PlanHeader {
     workload: Option<String>,
 }
 
-/// The system and the workload that a capsule names, of whatever version it is; `None` if the file is no capsule.
+/// Returns the system and workload names from a capsule of any version, or `None` if the file is not a capsule.
 pub fn read_system_and_workload(path: &Path) -> Option<(String, String)> {
     let header: Header = serde_json::from_slice(&untrusted::read_bytes(path, MAX_CAPSULE_BYTES).ok()?).ok()?;
     let plan = header.plan.filter(|_| header.what.as_deref() == Some(FILE_TYPE_MARKER))?;
     plan.system.zip(plan.workload)
 }
 
-/// The file of a capsule that somebody names by itself, or by the folder of its run.
+/// Returns the path of the capsule file. `path` is either the file itself or a run's directory.
 pub fn capsule_path(path: &Path) -> PathBuf {
     let path = resolve_latest(path);
     if path.is_dir() { path.join("capsule.json") } else { path }
 }
 
 impl Capsule {
-    /// The capsule of a run.
+    /// Creates the capsule for a finished run.
     pub fn new(plan: &Plan, results: &Results, redis_version: Option<String>) -> Capsule {
         let deployment = deployment::for_cluster(plan.cluster.as_ref());
         Capsule {
@@ -165,28 +170,30 @@ impl Capsule {
         }
     }
 
-    /// Whether its programs ran on an engine that showed them other things than this one: then this run may be another one, and right.
+    /// Returns whether the capsule's programs ran on a different engine version. If so, a replay may legitimately
+    /// differ from the recorded run.
     #[doc(hidden)]
     pub fn has_different_engine_version(&self) -> bool {
         deployment::for_cluster(self.plan.cluster.as_ref()).settings().uses_engine
             && self.engine != Some(ENGINE_VERSION)
     }
 
-    /// With what is known of the files that the run's programs have read.
+    /// Adds the hashes of the host files that the run's programs read.
     #[must_use]
     #[doc(hidden)]
     pub fn with_file_digests(self, recording: &Recording) -> Capsule {
         Capsule { files: cluster::file_digests(recording.files_read.iter().map(PathBuf::as_path)), ..self }
     }
 
-    /// Reads a capsule, which may be untrusted: sizes and names are checked before anything starts.
+    /// Reads a capsule. The file may be untrusted, so sizes and names are validated before anything runs.
     pub fn read(path: &Path, registry: &Registry) -> Result<(Capsule, Case), CapsuleError> {
         let bytes = untrusted::strip_bom(untrusted::read_bytes(path, MAX_CAPSULE_BYTES)?)?;
         if !bytes.trim_ascii_start().starts_with(b"{") {
             return Err(CapsuleError::NotOurs);
         }
-        // Another version's capsule has other fields: say that, and not which field is unexpected. Nor is it said of a file
-        // of several documents, as a history is, that it goes on.
+        // Parse the header first, so that a capsule from another version produces a version error instead of an
+        // unknown-field error. Parse only the first JSON document, so that a multi-document file such as a history does
+        // not produce a trailing-characters error.
         let header = serde_json::Deserializer::from_slice(&bytes).into_iter::<Header>().next();
         let header = header.expect("the input starts with a brace")?;
         if header.what.as_deref() != Some(FILE_TYPE_MARKER) {
@@ -206,7 +213,7 @@ impl Capsule {
         Ok((capsule, case))
     }
 
-    /// What is shown as it is must be what it claims to be.
+    /// Validates the fields that are printed without escaping.
     fn validate_printed_fields(&self) -> Result<(), CapsuleError> {
         let is_version = |text: &String| text.len() <= 32 && text.bytes().all(|byte| byte.is_ascii_graphic());
         let is_digest = |text: &String| text.len() == 64 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -224,26 +231,26 @@ impl Capsule {
     }
 }
 
-/// The report of a run, in both forms.
+/// The report of a run, in HTML and in Markdown.
 #[derive(Clone, Debug, Default)]
 pub struct Reports {
-    /// One page, for a browser.
+    /// The report as a single HTML page.
     pub html: String,
-    /// The same, for issues and terminals.
+    /// The report as Markdown, for issue trackers and terminals.
     pub markdown: String,
 }
 
-/// The name of the folder of a run's files.
+/// Returns the name of a run's output directory.
 pub fn run_dir_name(plan: &Plan) -> String {
     let to_safe_char = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
     let nemesis: String = plan.nemesis.chars().take(MAX_NEMESIS_NAME_CHARS).map(to_safe_char).collect();
     format!("{}-{}-{nemesis}-{}", plan.system, plan.workload, plan.seed)
 }
 
-/// The files of a run by their names.
+/// The output files of a run, as pairs of file name and contents.
 pub type Files = Vec<(&'static str, Vec<u8>)>;
 
-/// What is written of a run.
+/// Builds the output files of a run.
 pub fn output_files(
     capsule: &Capsule,
     recording: &Recording,
@@ -265,7 +272,8 @@ pub fn output_files(
     ])
 }
 
-/// Writes the files of a run into `dir`, which appears when all of it is written; what it held before is replaced.
+/// Writes a run's output files to `dir`, replacing its previous contents. The directory appears only after all files
+/// are written.
 pub fn write(dir: &Path, files: &Files) -> io::Result<()> {
     let temp_path = dir.with_extension("unfinished");
     if temp_path.exists() {
@@ -283,7 +291,8 @@ pub fn write(dir: &Path, files: &Files) -> io::Result<()> {
     fs::rename(&temp_path, dir)
 }
 
-/// Makes a folder that files go to. One that can't be written is refused before anything is run; an `Err` says what to do.
+/// Creates an output directory and verifies that it is writable, so that a bad directory is reported before anything
+/// runs. The error message suggests a fix.
 pub fn create_output_dir(out: &Path) -> Result<(), String> {
     let error_message = |action: &str, error: &io::Error| {
         format!("cannot {action} directory {}: {error}; choose another directory with --out", out.display())
@@ -293,15 +302,15 @@ pub fn create_output_dir(out: &Path) -> Result<(), String> {
     fs::write(&probe, "").and_then(|()| fs::remove_file(&probe)).map_err(|error| error_message("write to", &error))
 }
 
-/// Replaces a capsule's file, whole or not at all.
+/// Atomically replaces a capsule file.
 pub fn write_capsule(file: &Path, capsule: &Capsule) -> io::Result<()> {
     write_atomically(file, untrusted::pretty_json(capsule))
 }
 
-/// Replaces a file, whole or not at all.
+/// Atomically replaces a file.
 pub fn write_atomically(file: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
     let temp_path = file.with_extension("unfinished");
-    // A link in its place would be written through.
+    // Remove any existing entry first, because the write would follow a symbolic link.
     let _ignored = fs::remove_file(&temp_path);
     let result = fs::write(&temp_path, content).and_then(|()| fs::rename(&temp_path, file));
     if result.is_err() {

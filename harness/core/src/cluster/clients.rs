@@ -9,7 +9,7 @@ use super::request::Request;
 use super::template::NodeContext;
 use super::words::Words;
 
-/// Registers.
+/// The requests that implement the register workloads.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Registers {
@@ -17,26 +17,27 @@ pub struct Registers {
     pub read: Request,
     /// Sets `{key}` to `{value}`.
     pub write: Request,
-    /// Sets `{key}` to `{value}` if it holds `{old}`, and refuses otherwise.
+    /// Sets `{key}` to `{value}` if it currently holds `{old}`. Otherwise the server must reject the request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cas: Option<Request>,
 }
 
-/// One set.
+/// The requests that implement the set workload, which uses a single set.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Set {
-    /// It is spread over so many `{key}`s, so that each shard of a cluster has a part.
+    /// The number of `{key}`s to spread the set over, so that each shard of a cluster holds a part of the set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub parts: Option<NonZeroU8>,
-    /// Adds `{value}`.
+    /// Adds `{value}` to the set.
     pub add: Request,
-    /// Reads all of it; or, if it names `{value}`, whether that is there.
+    /// Reads the whole set. If the request contains `{value}`, it instead checks whether that value is in the set.
     pub read: Request,
 }
 
 impl Set {
-    /// The key of the part that has this number.
+    /// Returns the key of the part of the set that `number` maps to. Returns an empty string if the set is not split or
+    /// `number` is `None`.
     pub fn part_key(&self, number: Option<u64>) -> String {
         self.parts
             .zip(number)
@@ -45,17 +46,17 @@ impl Set {
     }
 }
 
-/// Counters.
+/// The requests that implement the counter workload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Counter {
-    /// Adds one to `{key}`.
+    /// Increments `{key}` by one.
     pub increment: Request,
     /// Reads `{key}`.
     pub read: Request,
 }
 
-/// Lists.
+/// The requests that implement the list-append workload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Lists {
@@ -65,7 +66,7 @@ pub struct Lists {
     pub read: Request,
 }
 
-/// Lists that whole transactions append to and read.
+/// The requests for a workload in which each transaction appends to and reads several lists.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Transactions {
@@ -75,63 +76,67 @@ pub struct Transactions {
     pub read: Request,
 }
 
-/// A program that does what clients are to do.
+/// A user-supplied program that performs the client operations.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ClientProgram {
-    /// The program and its arguments; every client runs one.
+    /// The program and its arguments. Each client runs its own instance.
     pub command: Words<NodeContext>,
-    /// What it can do.
+    /// The workloads that the program supports.
     pub does: Vec<ClientWorkload>,
-    /// How long a client holds a lock: 100 ms if left out.
+    /// How long a client holds a lock. Defaults to 100 ms.
     #[serde(default, skip_serializing_if = "Option::is_none", with = "super::some_duration")]
     pub hold: Option<Duration>,
 }
 
-/// A workload, by the operations that it asks for.
+/// A workload that a client program supports, defined by the operations that the program must implement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ClientWorkload {
     /// `read` and `write` a key.
     Registers,
-    /// These, and `cas`, whose value is what it expects and what it writes.
+    /// `read`, `write` and `cas`. The value of a `cas` holds the expected value and the new value.
     CasRegisters,
-    /// `add` a number, and `read` all.
+    /// `add` a number to the set, and `read` the whole set.
     Set,
     /// `increment` a key by one, and `read` it.
     Counter,
-    /// `txn` of one step: `["append", KEY, NUMBER]`, or `["r", KEY, null]`, which is answered with a list in the place of the null.
+    /// `txn` with a single step: `["append", KEY, NUMBER]` or `["r", KEY, null]`. The response to a read replaces the
+    /// null with the list.
     Lists,
-    /// `txn` of several such steps.
+    /// `txn` with several append and read steps.
     Transactions,
-    /// `acquire` a key and `release` it, both with a value that no other holder has.
+    /// `acquire` and `release` a key. Both operations carry a value that is unique to the lock holder.
     Lock,
-    /// `enqueue` a number at a key, `dequeue` one, and `drain` all; one may come out again.
+    /// `enqueue` a number at a key, `dequeue` a number, and `drain` the queue. A number may be delivered more than
+    /// once.
     Queue,
-    /// The same, and none may.
+    /// The same operations as `Queue`, but no number may be delivered more than once.
     ExactlyOnceQueue,
 }
 
-/// Where a request is sent again that had no effect.
+/// Where a client retries a request that had no effect.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Retry {
-    /// Nowhere.
+    /// The client never retries.
     #[default]
     Never,
-    /// To the node that the answer names.
+    /// The client retries at the node that the response redirects to.
     Redirects,
-    /// There, or if a node can't serve it and names none, to the next.
+    /// The client follows redirects. If a node cannot serve the request and gives no redirect, the client tries the
+    /// next node.
     AnyNode,
 }
 
-/// How clients find the node to ask, as those of Redis ask a Sentinel.
+/// How clients discover the node to send requests to, in the way that Redis clients query a Sentinel.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Discover {
-    /// Who knows: the nodes of `[also.NAME]`, or if left out those that clients ask.
+    /// The name of the service (`[services.NAME]` or `[also.NAME]`) whose nodes receive the discovery request. Defaults
+    /// to the client-facing nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at: Option<String>,
-    /// The request whose value is the name or address of a node.
+    /// The discovery request. The value in its response is the name or address of a node.
     pub ask: Request,
 }

@@ -1,4 +1,5 @@
-//! Which programs a cluster ran: a replay with others may be another run.
+//! Identifies the programs that a cluster ran by their hashes. A replay with different programs may produce a different
+//! run.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -9,21 +10,21 @@ use std::time::SystemTime;
 
 use sha2::{Digest, Sha256};
 
-/// The SHA-256 of each program and each file that a command names, by the word for it.
+/// The SHA-256 of each program and file that a command refers to, keyed by the name that the command uses.
 pub type ProgramDigests = BTreeMap<String, String>;
 
-/// A file as it was at some time.
+/// Identifies a version of a file by its path, modification time and size.
 type FileVersion = (PathBuf, Option<SystemTime>, u64);
 
-/// What was read once is not read again for every run.
+/// Caches file digests so that each run does not read the same files again.
 static DIGEST_CACHE: Mutex<BTreeMap<FileVersion, String>> = Mutex::new(BTreeMap::new());
 
-/// The file `name` of `base_dir`, or that folder and all in it, as paths from `base_dir`. Devices and pipes are left
-/// out.
+/// Lists the entry `name` of `base_dir` and, if it is a directory, everything below it. The paths are sorted and
+/// relative to `base_dir`. Devices and pipes are skipped.
 pub fn list_recursively(base_dir: &Path, name: &str) -> io::Result<Vec<PathBuf>> {
     let (mut paths, mut pending) = (Vec::new(), vec![PathBuf::from(name)]);
     while let Some(name) = pending.pop() {
-        // Links in a circle end here, with the system's error.
+        // A cycle of symbolic links ends here with an error from the operating system.
         let metadata = base_dir.join(&name).metadata()?;
         if metadata.is_dir() {
             for entry in fs::read_dir(base_dir.join(&name))? {
@@ -36,14 +37,15 @@ pub fn list_recursively(base_dir: &Path, name: &str) -> io::Result<Vec<PathBuf>>
     Ok(paths)
 }
 
-/// The SHA-256 of files of this machine, by their paths.
+/// Returns the SHA-256 of each of the given host files, keyed by path. Files that cannot be read are skipped.
 pub fn file_digests<'p>(files: impl IntoIterator<Item = &'p Path>) -> ProgramDigests {
-    // A capsule of somebody else could name a device, which has no end.
+    // An untrusted capsule could name a device, and reading a device might never finish.
     let files = files.into_iter().filter(|path| path.is_file());
     files.filter_map(|path| Some((path.to_str()?.to_owned(), file_digest(path).ok()?))).collect()
 }
 
-/// Where a program of this name is: in a folder of the PATH, or where Debian keeps servers, and the programs of PostgreSQL's newest version.
+/// Finds an installed program. Searches `PATH`, then the `bin` directory of the newest PostgreSQL version, then
+/// `/usr/sbin`, where Debian installs servers.
 pub fn find_installed_program(program: &str) -> Option<PathBuf> {
     let postgres_dirs =
         fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten().map(|version| version.path());
@@ -69,10 +71,11 @@ pub fn file_digest(path: &Path) -> io::Result<String> {
     Ok(digest)
 }
 
-/// So many files are named at most: an update of the system changes hundreds.
+/// The maximum number of changed files to list by name. A system update can change hundreds of files.
 const MAX_LISTED_FILES: usize = 4;
 
-/// What differs between the programs of a capsule and those that are here, in words; `None` if nothing does.
+/// Describes how the programs on this machine differ from the programs recorded in a capsule. Returns `None` if they
+/// match.
 pub fn describe_program_changes(recorded: &ProgramDigests, current: &ProgramDigests) -> Option<String> {
     let changes: Vec<String> = recorded
         .iter()

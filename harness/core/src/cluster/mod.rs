@@ -53,49 +53,51 @@ use crate::date;
 /// The maximum number of nodes, including those of `[services.*]` tables.
 pub const MAX_NODES: u64 = 128;
 
-/// A cluster of real programs. A plan that has one runs them in the place of its system's nodes.
+/// The config of a cluster of real programs. If a plan has this config, the programs run instead of the system's Rust
+/// nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ProgramCluster {
-    /// The file that it was read from, which doesn't say so itself.
+    /// The path of the config file. netsplit fills this in; it is not written in the file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
-    /// What reports call it: the program's name if left out.
+    /// The name shown in reports. Defaults to the name of the program.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// How many nodes clients ask: n1, n2, ….
+    /// The number of client-facing nodes, which are named n1, n2, and so on.
     #[serde(default = "three")]
     pub nodes: usize,
-    /// The program of a node and its arguments.
+    /// The program that each node runs, followed by its arguments.
     pub command: Words<NodeContext>,
-    /// A program that runs to its end before the first start of a node, and makes what that needs.
+    /// A setup command that runs to completion before a node's first start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prepare: Option<Words<NodeContext>>,
-    /// Variables of its environment.
+    /// The environment variables of the node's program.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub environment: BTreeMap<String, Template<NodeContext>>,
-    /// Files in the folder in which it starts, by their names.
+    /// Files to create in the node's working directory, keyed by file name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub files: BTreeMap<String, Template<NodeContext>>,
-    /// Files and folders beside its file, of which each node gets a copy.
+    /// Files and directories next to the config file that are copied to each node.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub copy: Vec<String>,
-    /// Host directories that nodes can really modify. A relative path starts at the config file's directory.
+    /// Host directories in which a node's writes reach the host's file system. A relative path is resolved from the
+    /// config file's directory.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub share: Vec<String>,
-    /// Nodes that are started otherwise, by their names.
+    /// Overrides for individual nodes, keyed by node name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub node: BTreeMap<String, NodeOverride>,
     /// The `services` key: supporting programs that get no client requests. `[services.guard]` runs on guard1, guard2, ….
     #[serde(alias = "services", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub also: BTreeMap<String, ExtraNodes>,
-    /// How a node is shown in `{peers}` and `{cluster}`.
+    /// The template that formats each node in `{peers}` and `{cluster}`.
     #[serde(default = "host_and_port")]
     pub peer: Template<PeerContext>,
-    /// What is between two of them.
+    /// The separator between the nodes in `{peers}` and `{cluster}`.
     #[serde(default = "comma")]
     pub separator: String,
-    /// The port that clients ask.
+    /// The port that clients connect to.
     #[serde(default = "http")]
     pub port: u16,
     /// The `health_check` key: the request that succeeds once a node is ready. By default, a node only has to accept connections.
@@ -104,7 +106,7 @@ pub struct ProgramCluster {
     /// The `startup_timeout` key: when the main phase begins, in simulated time. Every node must be ready by then.
     #[serde(alias = "startup_timeout", default = "three_seconds", with = "duration")]
     pub start: Duration,
-    /// The day that the clocks of its machines show when a run begins: that of the run, if left out.
+    /// The date that the nodes' clocks show at the start of a run. Defaults to the date of the run.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::date::deserialize_optional")]
     pub date: Option<String>,
     /// The `request_timeout` key: how long a client waits for a response.
@@ -118,57 +120,64 @@ pub struct ProgramCluster {
     /// The `settle_time` key: how long the nodes have to converge between the main phase and the final reads.
     #[serde(alias = "settle_time", default = "one_second", with = "duration")]
     pub quiet: Duration,
-    /// The request by which a node says who leads. Without it, faults that aim at the leader hit whoever last acknowledged a write.
+    /// The request that returns the current leader. Without it, faults that target the leader hit the node that last
+    /// acknowledged a write.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader: Option<Request>,
-    /// Numbers that never go down while a node's process lives, by their names: the requests that ask for them.
+    /// Requests that each read a number that must never decrease while a node's process is running, keyed by the name
+    /// of the number.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub monotonic: BTreeMap<String, Request>,
-    /// The operations a second of seed 0, around which other seeds draw theirs: 70, if left out.
+    /// The number of operations per second for seed 0. Other seeds pick a random rate around this value. Defaults to
+    /// 70.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rate: Option<u32>,
-    /// So many keys are in use for the whole run. If left out, new ones come all the time, as each seed draws it.
+    /// A fixed number of keys to use for the whole run. By default, new keys are introduced throughout the run, as
+    /// determined by the seed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub keys: Option<NonZeroU16>,
-    /// After how long it reacts to a fault: by a failover, or by the end of a lease. Many faults last a little longer than one of these.
-    /// If left out, the program `netsplit` looks for them in a run without faults.
+    /// The times after which the system reacts to a fault, for example with a failover or a lease expiry. Many faults
+    /// last slightly longer than one of these timeouts.
+    ///
+    /// By default, the `netsplit` command detects the timeouts in a run without faults.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timeouts: Option<Vec<Timeout>>,
-    /// Its programs run in real time, where they can't be traced: nothing is replayed or shrunk, and only their network, their processes
-    /// and whole disks can fail.
+    /// Whether the programs run in real time, for environments where they cannot be traced. Such runs cannot be
+    /// replayed or shrunk, and faults can affect only the network, processes and whole disks.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub real_time: bool,
-    /// The consistency that it promises.
+    /// The consistency model that the system guarantees.
     #[serde(default)]
     pub promises: ConsistencyGuarantee,
-    /// The fault families under which it does: all that every system has to live with, if left out.
+    /// The fault families under which the guarantee holds. Defaults to the families that every system must tolerate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tolerates: Option<Vec<String>>,
-    /// Where a request is sent again that had no effect: to any node, if left out.
+    /// Where a client retries a request that had no effect. Defaults to any node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry: Option<Retry>,
-    /// How clients find the node to ask.
+    /// How clients discover the node to send requests to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub discover: Option<Discover>,
-    /// A program that does what clients are to do, in the place of requests.
+    /// A program that performs the client operations, as an alternative to the request tables.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client: Option<ClientProgram>,
-    /// Registers that are read and written.
+    /// The requests that read and write registers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub registers: Option<Registers>,
-    /// A set that numbers are added to.
+    /// The requests that add numbers to a set and read the set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub set: Option<Set>,
-    /// Counters.
+    /// The requests that increment and read counters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub counter: Option<Counter>,
-    /// Lists that numbers are appended to.
+    /// The requests that append numbers to lists and read the lists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lists: Option<Lists>,
-    /// Transactions on such lists.
+    /// The requests for transactions on lists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub transactions: Option<Transactions>,
-    /// Its nodes speak Maelstrom's protocol, and clients do what that says; the tables above are for others.
+    /// The options for nodes that implement the Maelstrom protocol. If set, clients use that protocol instead of the
+    /// request tables above.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub maelstrom: Option<Maelstrom>,
 }
@@ -179,7 +188,7 @@ impl ProgramCluster {
         self.maelstrom.as_ref().map_or(1, |options| options.max_txn_length as u64)
     }
 
-    /// On this day, if it has no date of its own.
+    /// Sets the date to `day`, unless the config already has a date.
     #[must_use]
     #[doc(hidden)]
     pub fn with_default_date(mut self, day: &str) -> ProgramCluster {
@@ -187,8 +196,10 @@ impl ProgramCluster {
         self
     }
 
-    /// What the clocks of its machines show when a run begins, since the epoch; `None` in the runs of earlier versions. It is late on that
-    /// day, so that a certificate is valid that was made earlier on it.
+    /// Returns the time that the nodes' clocks show at the start of a run, measured from the Unix epoch. Returns `None`
+    /// for runs recorded by earlier versions, which have no date.
+    ///
+    /// The time is 23:00 on the config's date, so that a certificate created earlier that day is valid.
     #[doc(hidden)]
     pub fn initial_clock_time(&self) -> Option<Duration> {
         let midnight = self.date.as_deref().and_then(|day| date::parse_date(day).ok())?;
@@ -196,22 +207,22 @@ impl ProgramCluster {
     }
 }
 
-/// The consistency that a cluster promises.
+/// The consistency model that a cluster guarantees.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum ConsistencyGuarantee {
-    /// As if every operation took effect at one instant between its invocation and its completion.
+    /// Every operation appears to take effect at one instant between its invocation and its completion.
     #[default]
     Linearizable,
-    /// As if in some order that every process agrees with.
+    /// Operations appear to take effect in a single order that is consistent with the order of each process.
     Sequential,
-    /// The writes of an object happen in one order; a read may show an earlier state of it.
+    /// The writes to each object take effect in a single order, but a read may return an earlier state of the object.
     Timeline,
-    /// Causes before effects, for everyone.
+    /// Every client observes causes before their effects.
     Causal,
-    /// As if transactions ran one after the other.
+    /// Transactions appear to run one at a time.
     Serializable,
-    /// The same updates give the same state.
+    /// Replicas that have received the same updates have the same state.
     Eventual,
 }
 
@@ -229,95 +240,103 @@ impl ConsistencyGuarantee {
     }
 }
 
-/// A cluster that nobody here has chosen.
+/// The error returned when a capsule would run programs that the user has not allowed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the capsule would run programs on this machine: {0}; if you trust the capsule, add --run-programs")]
 pub struct ProgramsNotAllowedError(#[doc(hidden)] pub String);
 
-/// A time after which a server reacts.
+/// A timeout after which a server reacts to a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Timeout(#[serde(with = "duration")] pub Duration);
 
-/// What is other about one node.
+/// Settings that override the cluster's config for a single node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeOverride {
-    /// In the place of the others' command.
+    /// Replaces the cluster's `command`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<Words<NodeContext>>,
-    /// In the place of the others' `prepare`.
+    /// Replaces the cluster's `prepare` command.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prepare: Option<Words<NodeContext>>,
-    /// Beside the others' variables.
+    /// Environment variables to set in addition to the cluster's variables.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub environment: BTreeMap<String, Template<NodeContext>>,
-    /// Beside the others' files.
+    /// Files to create in addition to the cluster's files.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub files: BTreeMap<String, Template<NodeContext>>,
 }
 
-/// The earlier name of [`NodeOverride`].
+/// A deprecated alias for [`NodeOverride`].
 #[deprecated(since = "0.2.0", note = "it is `NodeOverride` now")]
 pub type Instead = NodeOverride;
 
-/// The earlier name of [`ExtraNodes`].
+/// A deprecated alias for [`ExtraNodes`].
 #[deprecated(since = "0.2.0", note = "it is `ExtraNodes` now")]
 pub type Also = ExtraNodes;
 
-/// A program on nodes of its own.
+/// A supporting program that runs on its own nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ExtraNodes {
-    /// How many nodes.
+    /// The number of nodes that run the program.
     #[serde(default = "one")]
     pub nodes: usize,
     /// The program and its arguments.
     pub command: Words<NodeContext>,
-    /// A program that runs to its end before the first start of each.
+    /// A setup command that runs to completion before each node's first start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prepare: Option<Words<NodeContext>>,
-    /// Variables of its environment.
+    /// The environment variables of the program.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub environment: BTreeMap<String, Template<NodeContext>>,
-    /// Files in the folder in which it starts, by their names.
+    /// Files to create in the program's working directory, keyed by file name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub files: BTreeMap<String, Template<NodeContext>>,
 }
 
+/// Returns the default number of nodes for a supporting program.
 fn one() -> usize {
     1
 }
 
+/// Returns the default number of client-facing nodes.
 fn three() -> usize {
     3
 }
 
+/// Returns the default template for a peer.
 fn host_and_port() -> Template<PeerContext> {
     Template::new("{address}:{port}").expect("the placeholders are valid")
 }
 
+/// Returns the default separator between peers.
 fn comma() -> String {
     ",".into()
 }
 
+/// Returns the default client port.
 fn http() -> u16 {
     80
 }
 
+/// Returns the default request timeout and settle time.
 fn one_second() -> Duration {
     Duration::from_secs(1)
 }
 
-/// Plans are then as they were before there was such a key.
+/// Returns whether the request timeout is the default. The default is not serialized, which keeps such plans identical
+/// to plans from versions without this key.
 fn is_one_second(timeout: &Duration) -> bool {
     *timeout == one_second()
 }
 
+/// Returns the default startup timeout.
 fn three_seconds() -> Duration {
     Duration::from_secs(3)
 }
 
-/// Durations as people write them.
+/// Serializes and deserializes a duration as a human-readable string, such as `3s`.
 mod duration {
     use std::time::Duration;
 
@@ -338,7 +357,7 @@ mod duration {
     }
 }
 
-/// The same, where one may be left out.
+/// Serializes and deserializes an optional duration as a human-readable string.
 mod some_duration {
     use std::time::Duration;
 

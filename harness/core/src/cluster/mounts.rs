@@ -1,4 +1,5 @@
-//! The host directories that nodes see in a special way: the project at a fixed path, and the directories listed in `share`.
+//! The host directories that are mounted for nodes: the project directory, at a fixed path, and the directories listed
+//! in `share`.
 
 use std::path::{Path, PathBuf};
 
@@ -37,6 +38,8 @@ impl ProgramCluster {
     }
 }
 
+/// Returns whether `directory` is or contains a directory of installed programs.
+///
 /// Installed programs such as `/usr/bin/python3` must keep their paths, which are the same in every checkout anyway.
 fn is_system_directory(directory: &Path) -> bool {
     ["/usr/local/bin", "/usr/bin", "/bin"].iter().any(|bin_dir| Path::new(bin_dir).starts_with(directory))
@@ -51,7 +54,7 @@ impl Mounts {
         }
     }
 
-    /// Returns the program at a path, with these directories mounted.
+    /// Creates a `Program` for the executable at the host path `path`, with these directories mounted.
     pub fn program(&self, path: PathBuf) -> Program {
         let program = Program::new(self.path_in_node(path));
         self.shared.iter().fold(self.project.iter().fold(program, Program::project), Program::share)

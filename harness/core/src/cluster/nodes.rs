@@ -6,21 +6,21 @@ use super::ProgramCluster;
 use super::template::NodeContext;
 use super::words::Words;
 
-/// The nodes that clients ask have names that begin so.
+/// The name prefix of the nodes that receive client requests.
 pub const CLIENT_FACING_PREFIX: &str = "n";
 
-/// A node's name as that of its program and its number: `guard2` is the second `guard`.
+/// Splits a node name into its prefix and its number. For example, `guard2` becomes `guard` and `2`.
 pub fn split_node_name(node: &str) -> (&str, &str) {
     node.split_at(node.trim_end_matches(|last: char| last.is_ascii_digit()).len())
 }
 
 impl ProgramCluster {
-    /// The names of its nodes, with so many that clients ask; these come first.
+    /// Returns the names of all nodes, starting with the `client_facing_count` client-facing nodes.
     pub fn node_names(&self, client_facing_count: usize) -> Vec<String> {
         let node_groups = [(CLIENT_FACING_PREFIX, client_facing_count)]
             .into_iter()
             .chain(self.also.iter().map(|(name, service)| (name.as_str(), service.nodes)));
-        // Maelstrom counts from 0, and many programs know the first node by its name.
+        // Maelstrom numbers its nodes from 0, and many Maelstrom programs hard-code the name of the first node.
         let first_number = usize::from(self.maelstrom.is_none());
         node_groups
             .flat_map(|(name, node_count)| {
@@ -29,12 +29,12 @@ impl ProgramCluster {
             .collect()
     }
 
-    /// Those of `nodes` that clients ask.
+    /// Returns the nodes in `nodes` that receive client requests.
     pub fn client_facing_nodes(&self, nodes: &[String]) -> Vec<String> {
         nodes.iter().filter(|node| split_node_name(node).0 == CLIENT_FACING_PREFIX).cloned().collect()
     }
 
-    /// All that it runs on this machine.
+    /// Returns every command that the config runs on this machine.
     #[doc(hidden)]
     pub fn all_commands(&self) -> impl Iterator<Item = &Words<NodeContext>> {
         let override_commands = self.node.values().flat_map(|node| node.command.iter().chain(&node.prepare));
@@ -49,7 +49,8 @@ impl ProgramCluster {
             .chain(client_commands)
     }
 
-    /// The folder of its file. A path of the file is relative to where netsplit is run, and so is that of a capsule's.
+    /// Returns the absolute path of the config file's directory. A relative config path is resolved from netsplit's
+    /// working directory, even if the path comes from a capsule.
     #[doc(hidden)]
     pub fn config_dir(&self) -> PathBuf {
         let dir = self.file.as_deref().map(Path::new).and_then(Path::parent).unwrap_or(Path::new(""));

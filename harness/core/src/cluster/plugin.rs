@@ -1,4 +1,4 @@
-//! The interface through which the core calls `netsplit-programs` for the operations on a config.
+//! The interface through which the core crate calls `netsplit-programs` to parse and use configs.
 //!
 //! That crate registers a [`ProgramPlugin`] at link time. See the [crate documentation](crate#link-time-registration).
 

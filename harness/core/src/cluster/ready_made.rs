@@ -8,56 +8,57 @@ use super::words::Words;
 use super::{ProgramCluster, find_installed_program};
 use crate::cluster::plugin;
 
-/// A cluster that needs no file.
+/// A built-in server, which can be tested without writing a config file.
 #[derive(Clone, Copy, Debug)]
 pub struct BuiltInServer {
-    /// What `--system` calls it; its file says the same.
+    /// The name to pass to `--system`. It matches the name in the config file.
     pub name: &'static str,
-    /// What runs, and what to look for.
+    /// A summary of the setup and of the behavior to look for.
     pub about: &'static str,
-    /// What it gives up.
+    /// The trade-off that this configuration makes.
     pub gives_up: &'static str,
-    /// The config file.
+    /// The contents of the config file.
     #[doc(hidden)]
     pub text: &'static str,
-    /// Parts of the text, and what stands there instead.
+    /// Replacements to apply to `text`, as pairs of a substring and its replacement.
     #[doc(hidden)]
     pub instead: &'static [(&'static str, &'static str)],
-    /// Programs of ours that the text names, each with its source in Python: a plan has all of them, and so runs anywhere.
+    /// The name and Python source of each netsplit script that `text` refers to. The sources are embedded in the plan,
+    /// so that the plan runs on any machine.
     #[doc(hidden)]
     pub scripts: &'static [(&'static str, &'static str)],
-    /// How it works, and how that fails.
+    /// A description of how the system works and how it can fail.
     pub story: SystemDescription,
-    /// The server that it runs.
+    /// The third-party server software that this config runs.
     pub server: Server,
-    /// What the makers of the server promise.
+    /// The guarantees that the upstream project documents.
     pub promised: Citation,
-    /// What was found in it, by others or by its makers; `None` where nothing was.
+    /// Published findings about the server, from upstream or from third parties. `None` if there are no findings.
     pub published: Option<Citation>,
 }
 
-/// A program that somebody else made.
+/// A third-party server program.
 #[derive(Clone, Copy, Debug)]
 pub struct Server {
-    /// As people call it.
+    /// The commonly used name of the server.
     pub name: &'static str,
-    /// The command that prints its version.
+    /// The command that prints the server's version.
     pub version: &'static [&'static str],
-    /// How to install it, in Markdown.
+    /// Installation instructions, in Markdown.
     pub install: &'static str,
 }
 
-/// What somebody says, and where.
+/// A statement and a link to its source.
 #[derive(Clone, Copy, Debug)]
 pub struct Citation {
-    /// In Markdown. What stands in quotation marks is quoted.
+    /// The statement, in Markdown. Text in quotation marks is a verbatim quote.
     pub says: &'static str,
-    /// The page that says it.
+    /// The URL of the page that makes the statement.
     pub link: &'static str,
 }
 
 impl BuiltInServer {
-    /// What its file describes.
+    /// Parses and returns the server's config, with the scripts embedded. Panics if the config is invalid.
     pub fn cluster(&self) -> ProgramCluster {
         let text = self
             .instead
@@ -72,7 +73,7 @@ impl BuiltInServer {
         ProgramCluster { prepare, client, ..cluster }
     }
 
-    /// A command with the source of a script in the place of its name.
+    /// Replaces each script name in `command` with `-c` and the source of the script.
     fn inline_scripts(&self, command: Words<NodeContext>) -> Words<NodeContext> {
         command.flat_map(|word| match self.scripts.iter().find(|(name, _)| *name == word.as_str()) {
             Some((_, source)) => vec![Template::literal("-c"), Template::literal(source)],
@@ -80,7 +81,7 @@ impl BuiltInServer {
         })
     }
 
-    /// The one of this name, if that is the same server with other settings.
+    /// Returns the built-in server called `name`, if it is the same server as `self` with different settings.
     pub fn variant(&self, name: &str) -> Option<&'static BuiltInServer> {
         plugin::built_in_servers().iter().find(|server| server.name == name && server.text == self.text)
     }
@@ -114,7 +115,8 @@ impl ProgramCluster {
             .then(|| ProgramCluster { date: self.date.clone(), ..variant_config })
     }
 
-    /// The well-known server that it is; a file of somebody's own describes none, whatever its name.
+    /// Returns the built-in server that this config describes. Returns `None` for a user's config file, regardless of
+    /// its name.
     #[doc(hidden)]
     pub fn built_in_server(&self) -> Option<&'static BuiltInServer> {
         let name = self.name.as_ref().filter(|_| self.file.is_none() && self.maelstrom.is_none())?;

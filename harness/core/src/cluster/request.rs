@@ -1,4 +1,4 @@
-//! A request as a cluster file has it.
+//! A client request as defined in a config file.
 //!
 //! ```toml
 //! read = { get = "/kv/{key}", none = 404, value = "/node/value" }
@@ -25,10 +25,11 @@ pub enum Dialect {
     Mysql,
 }
 
-/// One request: over HTTP by the method that it names, or over the protocol of Redis, PostgreSQL or MySQL.
+/// A single request, sent over HTTP or over the Redis, PostgreSQL or MySQL protocol.
 ///
-/// The keys `unknown`, `user`, `password` and `database`, and texts in `ok`, `refused` and `none`, have no fields. Set them by
-/// deserializing a request. They are stored with its path, command or statement.
+/// The config keys `unknown`, `user`, `password` and `database`, and the strings in `ok`, `refused` and `none`, have no
+/// corresponding fields. To set them, deserialize a request. They are stored with the request's path, command or
+/// statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
     /// The path of a GET.
@@ -41,50 +42,54 @@ pub struct Request {
     pub patch: Option<Template<RequestContext>>,
     /// The path of a DELETE.
     pub delete: Option<Template<RequestContext>>,
-    /// The words of a command of Redis.
+    /// A Redis command and its arguments.
     pub redis: Option<Words<RequestContext>>,
-    /// A statement for PostgreSQL, and for what speaks its protocol.
+    /// A SQL statement for PostgreSQL or another server that uses its protocol.
     pub sql: Option<Template<RequestContext>>,
-    /// A statement for MySQL, and for what speaks its protocol.
+    /// A SQL statement for MySQL or another server that uses its protocol.
     pub mysql: Option<Template<RequestContext>>,
-    /// The port that it goes to, if not that of the cluster.
+    /// The destination port. Defaults to the cluster's port.
     pub port: Option<u16>,
-    /// What is sent over HTTP.
+    /// The body of the HTTP request.
     pub body: Option<Template<RequestContext>>,
-    /// Headers, by their names.
+    /// The HTTP request headers, keyed by name.
     pub headers: BTreeMap<String, Template<RequestContext>>,
-    /// The status that says that there is nothing; 404 if left out.
+    /// The HTTP status that means that no value exists. Defaults to 404.
     pub none: Option<u16>,
-    /// More statuses than 2xx that say that the request was done.
+    /// HTTP statuses that indicate success, in addition to 2xx.
     pub ok: Vec<u16>,
-    /// An error with one of these texts says that the request had no effect, and that another node may do it.
+    /// An error that contains one of these strings means that the request had no effect and that another node may be
+    /// able to serve it.
     pub unavailable: Vec<String>,
-    /// Where a refusal names the node to ask, written as `value` is.
+    /// The location of the redirect target in a rejection, in the same syntax as `value`.
     pub redirect: Option<String>,
-    /// The header that has the value, in the place of the body.
+    /// The response header to read the value from, instead of the body.
     pub header: Option<String>,
-    /// More statuses that say that the request had no effect.
+    /// Additional HTTP statuses that mean that the request had no effect.
     pub refused: Vec<u16>,
-    /// Where in an answer the value is: a JSON pointer (RFC 6901), or a text around `{value}`; both may have `{key}`.
-    /// All of the answer if left out. Where something is to be done,
-    /// nothing or `false` there says that it was refused.
+    /// The location of the value in the response: either a JSON pointer (RFC 6901) or a text pattern that contains
+    /// `{value}`. Both forms may contain `{key}`. Defaults to the whole response.
+    ///
+    /// For a request that modifies data, a missing value or `false` at this location means that the request was
+    /// rejected.
     pub value: Option<String>,
-    /// Whether the value comes in base64.
+    /// Whether the value in the response is base64-encoded.
     pub base64: bool,
 }
 
-/// What a request is, told by its first word.
+/// The protocol of a request, with its path, command or statement.
 #[derive(Clone, Copy, Debug)]
 pub enum Call<'r> {
-    /// A method and a path.
+    /// An HTTP method and a path.
     Http(&'static str, &'r Template<RequestContext>),
-    /// The words of a command.
+    /// A Redis command and its arguments.
     Redis(&'r [Template<RequestContext>]),
-    /// A statement.
+    /// A SQL statement and the protocol to send it with.
     Sql(Dialect, &'r Template<RequestContext>),
 }
 
 impl Request {
+    /// Returns a call for each protocol field that is set. A valid request has exactly one.
     fn calls(&self) -> Vec<Call<'_>> {
         let methods = [
             ("GET", &self.get),
@@ -99,7 +104,7 @@ impl Request {
         http.chain(self.redis.as_deref().map(Call::Redis)).chain(sql).collect()
     }
 
-    /// What is asked.
+    /// Returns the request's protocol with its path, command or statement. Panics if no protocol field is set.
     pub fn call(&self) -> Call<'_> {
         self.calls()[0]
     }
@@ -129,22 +134,22 @@ impl Request {
         self.value.is_some() || self.header.is_some()
     }
 
-    /// Its statement, if it is SQL.
+    /// Returns the dialect and the statement if this is a SQL request.
     pub fn statement(&self) -> Option<(Dialect, &Template<RequestContext>)> {
         if let Call::Sql(dialect, text) = self.call() { Some((dialect, text)) } else { None }
     }
 
-    /// Whether it tells objects apart, by what it sends or by where it finds the value.
+    /// Returns whether the request uses `{key}`, either in the data that it sends or in the location of the value.
     pub fn has_key(&self) -> bool {
         self.uses_placeholder("key") || self.value.as_ref().is_some_and(|value| value.contains("{key}"))
     }
 
-    /// Whether what is sent has anything in braces.
+    /// Returns whether the data that the request sends contains any placeholder.
     pub fn has_placeholder(&self) -> bool {
         self.templates().any(|text| text.names().next().is_some())
     }
 
-    /// Every text in it.
+    /// Returns every template in the request: the path, command or statement, the body, and the header values.
     pub fn templates(&self) -> impl Iterator<Item = &Template<RequestContext>> {
         let call_templates = self.calls().into_iter().flat_map(|call| match call {
             Call::Http(_, text) | Call::Sql(_, text) => std::slice::from_ref(text).iter(),
@@ -153,12 +158,13 @@ impl Request {
         call_templates.chain(&self.body).chain(self.headers.values())
     }
 
-    /// Whether it is about this placeholder.
+    /// Returns whether any template in the request uses `placeholder`.
     pub fn uses_placeholder(&self, placeholder: &str) -> bool {
         self.templates().any(|text| text.names().any(|name| name == placeholder))
     }
 
-    /// An `Err` says what can't be, and what to write.
+    /// Checks the request for invalid or contradictory settings. The error message describes the problem and how to fix
+    /// it.
     pub fn validate(&self) -> Result<(), String> {
         match self.calls().as_slice() {
             [Call::Redis(_) | Call::Sql(..)] if self.body.is_some() || !self.headers.is_empty() => {
@@ -201,7 +207,8 @@ impl Request {
     }
 }
 
-/// Rejects an entry that is in two of the lists, which are named by `keys`.
+/// Returns an error if an entry appears in two of `lists`. `keys` holds the config key of each list, for the error
+/// message.
 fn check_disjoint<T: Ord + std::fmt::Debug>(keys: &[&str], lists: &[&Vec<T>]) -> Result<(), String> {
     let mut key_by_entry = BTreeMap::new();
     for (key, entry) in keys.iter().zip(lists).flat_map(|(key, list)| list.iter().map(move |entry| (key, entry))) {

@@ -20,7 +20,7 @@ pub struct RequestOptions {
     pub ok_texts: Vec<String>,
     /// The strings in `refused`.
     pub refused_texts: Vec<String>,
-    /// The entries of `none` other than its first status, which is [`Request::none`].
+    /// The entries of `none` except for its first status, which is stored in [`Request::none`].
     pub extra_none: Matchers,
     /// The responses that leave the outcome unknown.
     pub unknown: Matchers,
@@ -183,7 +183,7 @@ impl Serialize for Request {
     }
 }
 
-/// Writes a single status as a number, which is how stored capsules have it.
+/// Serializes `none`. A single status is written as a plain number, to match the format of stored capsules.
 fn serialize_none<S: Serializer>(none: &Matchers, serializer: S) -> Result<S::Ok, S::Error> {
     match (none.statuses.as_slice(), none.texts.as_slice()) {
         ([status], []) => serializer.serialize_u16(*status),

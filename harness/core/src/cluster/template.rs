@@ -1,7 +1,7 @@
-//! Texts of a cluster file with placeholders: `--listen {address}:80`.
+//! Config file strings that contain placeholders, such as `--listen {address}:80`.
 //!
-//! Only a name in small letters is one, so that JSON and most configuration files can be written as they are. Two braces keep a
-//! name as it is: `{{name}}` is `{name}`.
+//! Only a lowercase name in braces is a placeholder, so JSON and most configuration files need no escaping. Double
+//! braces escape a placeholder: `{{name}}` expands to the literal text `{name}`.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -15,15 +15,15 @@ use super::request_config::RequestOptions;
 pub use crate::compat::in_cluster_template::*;
 use crate::unknown::did_you_mean;
 
-/// Where a text stands, which decides what may be in it.
+/// The context in which a template is used. The context determines which placeholders are valid.
 pub trait TemplateContext {
-    /// The placeholders there.
+    /// The names of the placeholders that are valid in this context.
     const NAMES: &'static [&'static str];
-    /// Whether the name of a node stands for its address.
+    /// Whether a node name is a valid placeholder. Such a placeholder expands to the node's address.
     const HAS_NODES: bool;
 }
 
-/// What a node is started with.
+/// The context of templates that are used to start a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NodeContext {}
 
@@ -47,7 +47,7 @@ impl TemplateContext for NodeContext {
     const HAS_NODES: bool = true;
 }
 
-/// How a node is shown in a list of nodes.
+/// The context of the template that formats one entry in a list of nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PeerContext {}
 
@@ -56,7 +56,7 @@ impl TemplateContext for PeerContext {
     const HAS_NODES: bool = false;
 }
 
-/// What a client asks for.
+/// The context of templates in a client request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestContext {}
 
@@ -65,25 +65,25 @@ impl TemplateContext for RequestContext {
     const HAS_NODES: bool = false;
 }
 
-/// A text with placeholders, each of them known.
+/// A string whose placeholders are all valid in the context `P`.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Template<P> {
     text: String,
     context: PhantomData<P>,
-    /// The additional settings of the request that this template is the path, command or statement of.
+    /// The additional settings of a request, if this template is the request's path, command or statement.
     request_options: Option<Box<RequestOptions>>,
 }
 
-/// A text, or the name between braces with what is done to its value.
+/// A segment of a template: either literal text, or a placeholder and its encoding.
 enum Segment<'t> {
     Text(&'t str),
     Placeholder { name: &'t str, is_base64: bool },
 }
 
-/// What may follow a name: its value as base64.
+/// The placeholder suffix that encodes the value as base64.
 const BASE64_SUFFIX: &str = ":base64";
 
-/// The parts of a text in their order.
+/// Splits `text` into literal segments and placeholders, in order.
 fn parse_segments(mut text: &str) -> Vec<Segment<'_>> {
     let mut segments = Vec::new();
     let mut search_start = 0;
@@ -123,13 +123,13 @@ fn is_placeholder_name(text: &str) -> bool {
     name.starts_with(|first: char| first.is_ascii_lowercase()) && name.bytes().all(is_name_byte)
 }
 
-/// `n1`, `sentinel2`: what may be the name of a node.
+/// Returns whether `name` ends in a digit and so could be a node name, such as `n1` or `sentinel2`.
 fn looks_like_node_name(name: &str) -> bool {
     name.ends_with(|last: char| last.is_ascii_digit())
 }
 
 impl<P: TemplateContext> Template<P> {
-    /// The text as it is, whatever is in its braces.
+    /// Creates a template that expands to exactly `text`, by escaping any placeholders.
     pub fn literal(text: &str) -> Template<P> {
         let segment = |segment| match segment {
             Segment::Text(text) => text.to_owned(),
@@ -144,7 +144,7 @@ impl<P: TemplateContext> Template<P> {
         }
     }
 
-    /// An `Err` names the first placeholder that there is not here.
+    /// Parses a template. Returns an error that names the first placeholder that is not valid in this context.
     pub fn new(text: impl Into<String>) -> Result<Template<P>, String> {
         let template = Template { text: text.into(), context: PhantomData, request_options: None };
         let unknown_name =
@@ -159,7 +159,7 @@ impl<P: TemplateContext> Template<P> {
         }
     }
 
-    /// The names in it.
+    /// Returns the names of the placeholders in the template.
     pub fn names(&self) -> impl Iterator<Item = &str> {
         parse_segments(&self.text).into_iter().filter_map(|part| match part {
             Segment::Placeholder { name, .. } => Some(name),
@@ -167,17 +167,17 @@ impl<P: TemplateContext> Template<P> {
         })
     }
 
-    /// The nodes whose addresses it names.
+    /// Returns the names of the nodes whose addresses the template uses.
     pub fn nodes(&self) -> impl Iterator<Item = &str> {
         self.names().filter(|name| !P::NAMES.contains(name))
     }
 
-    /// As it was written.
+    /// Returns the template's source text, with its placeholders unexpanded.
     pub fn as_str(&self) -> &str {
         &self.text
     }
 
-    /// With the values of its names.
+    /// Expands the template, calling `lookup` to get the value of each placeholder.
     pub fn fill(&self, lookup: impl Fn(&str) -> String) -> String {
         let pieces = parse_segments(&self.text).into_iter().map(|segment| match segment {
             Segment::Text(text) => text.to_owned(),

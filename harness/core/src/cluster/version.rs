@@ -8,11 +8,11 @@ pub const PROGRAMS_FORMAT: u32 = 5;
 /// The behavior of the clients in a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ClientVersion {
-    /// Format 4 without a date. In addition to the differences of `Format4`, clients do not retry by default, and a client
-    /// program is restarted after an `info`.
+    /// Format 4 without a date. Clients behave as in `Format4`, but they do not retry by default, and a client program
+    /// is restarted after an `info` outcome.
     Format4Undated,
-    /// Clients retry a write after HTTP 429, take any 2xx status or non-null reply as success, send no `Content-Length` with an
-    /// empty body, and do not probe set membership.
+    /// Clients retry a write after HTTP 429, treat any 2xx status or non-null reply as success, omit `Content-Length`
+    /// when the body is empty, and do not probe set membership.
     Format4,
     /// The behavior of new plans.
     Current,

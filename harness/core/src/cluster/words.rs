@@ -1,4 +1,4 @@
-//! A command: the words of a list, or a text that is split at its spaces.
+//! A command in a config file, written either as a list of words or as a string that is split on whitespace.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -9,7 +9,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use super::template::{Template, TemplateContext};
 
-/// The words of a command, at least one.
+/// The words of a command. A command contains at least one word.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(transparent, bound = "")]
 pub struct Words<P>(Vec<Template<P>>);
@@ -20,13 +20,13 @@ impl<P> Words<P> {
         &mut self.0[0]
     }
 
-    /// Changes some of the words.
+    /// Applies `transform` to each word.
     #[must_use]
     pub fn map(self, transform: impl FnMut(Template<P>) -> Template<P>) -> Words<P> {
         Words(self.0.into_iter().map(transform).collect())
     }
 
-    /// Puts other words in the place of some.
+    /// Replaces each word with the words that `transform` returns for it.
     #[must_use]
     pub fn flat_map(self, transform: impl FnMut(Template<P>) -> Vec<Template<P>>) -> Words<P> {
         Words(self.0.into_iter().flat_map(transform).collect())

@@ -1,5 +1,7 @@
-//! What is tested, as plans, simulations, verdicts and reports know it: what runs on the nodes, how clients ask it, and what else shows
-//! that it is wrong.
+//! The interface that planning, simulation, checking and reporting use to access the system under test.
+//!
+//! A deployment defines the code that runs on the nodes, how clients send requests, and any additional signs of
+//! failure.
 //!
 //! | Implementation | Location | Nodes |
 //! |---|---|---|
@@ -34,7 +36,7 @@ use crate::untrusted::shell_quote;
 use rust_nodes::RustNodes;
 pub use settings::Settings;
 
-/// The usual step of a simulation.
+/// The default length of a simulation step, in milliseconds.
 pub const DEFAULT_TICK_MS: u64 = 5;
 
 /// The function that returns the deployment for a config. `netsplit-programs` registers it at link time.
@@ -42,7 +44,7 @@ pub struct ProgramDeployments(pub fn(&ProgramCluster) -> Box<dyn Deployment + '_
 
 inventory::collect!(ProgramDeployments);
 
-/// What runs on the nodes of a plan that has this description of its programs, or none.
+/// Returns the deployment for `cluster`, or the deployment for Rust nodes if `cluster` is `None`.
 pub fn for_cluster(cluster: Option<&ProgramCluster>) -> Box<dyn Deployment + '_> {
     match cluster {
         None => Box::new(RustNodes),
@@ -76,28 +78,29 @@ pub fn format_system_flags(cluster: Option<&ProgramCluster>, system: &str) -> St
     [Some(system_arg), date, real_time].into_iter().flatten().collect()
 }
 
-/// What is tested. What most kinds have in common needs no words of a new one.
+/// A kind of system under test. The default methods implement the behavior that most kinds share.
 pub trait Deployment {
     /// Returns the properties in which the kinds of deployment differ.
     fn settings(&self) -> Settings;
 
-    /// What can't be in its description.
+    /// Validates the deployment's config. Returns an error message if the config is invalid.
     fn flaw(&self) -> Option<String> {
         None
     }
 
-    /// Why faults of this family can't be done to it.
+    /// Returns the reason if the deployment does not support this fault family.
     fn spared(&self, family: &str) -> Option<String>;
 
-    /// How long its phases are, for clients that ask so often; `has_setup` is whether something is done before the main phase.
+    /// Returns the durations of a run's phases for the given request rate and number of clients. `has_setup` is true if
+    /// a setup phase precedes the main phase.
     fn timing(&self, rate: u32, clients: usize, has_setup: bool) -> Timing;
 
-    /// What each client does.
+    /// Generates the script of operations for each client.
     fn scripts(&self, workload: &Workload, seed: u64, shape: &Shape) -> Vec<Script> {
         (workload.generate)(&mut labeled_rng(seed, workload.name), shape)
     }
 
-    /// A client, each of whose calls has this deadline.
+    /// Creates a client that applies the timeout `deadline` to each call.
     fn client(
         &self,
         workload: &Workload,
@@ -107,7 +110,7 @@ pub trait Deployment {
         deadline: Duration,
     ) -> Box<dyn Client>;
 
-    /// The checkers that judge a history.
+    /// Returns the checkers to run on the history.
     fn checkers(
         &self,
         workload: &Workload,
@@ -117,17 +120,18 @@ pub trait Deployment {
         (workload.checkers)(guarantee)
     }
 
-    /// The programs of its hosts, and of its clients if they are programs; `None` if there are none.
+    /// Returns the programs to run on the hosts, and the client programs if there are any. Returns `Ok(None)` if the
+    /// run uses no real programs.
     fn programs(&self, _run: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
         Ok(None)
     }
 
-    /// Returns the additional abilities of nodes that serve requests on a port, as described by a config file.
+    /// Returns the [`Server`] interface if the nodes serve requests on a port, as described by a config file.
     fn server(&self) -> Option<&dyn Server> {
         None
     }
 
-    /// Returns the additional abilities of nodes whose messages netsplit understands.
+    /// Returns the [`MessageProtocol`] interface if netsplit can parse the nodes' messages.
     fn message_protocol(&self) -> Option<&dyn MessageProtocol> {
         None
     }
@@ -138,16 +142,16 @@ pub trait Server {
     /// Returns the timeouts after which the nodes react to a fault. Many faults last slightly longer than one of them.
     fn timeouts(&self) -> Vec<Duration>;
 
-    /// How many clients this seed has and how fast they ask, where nobody says it.
+    /// Returns the number of clients and the request rate to use for this seed when the user specifies neither.
     fn clients_and_rate(&self, seed: u64, defaults: (usize, u32)) -> (usize, u32);
 
-    /// The keys of this seed, if they are drawn.
+    /// Returns the key configuration for this seed, or `None` if it is not randomly generated.
     fn keys(&self, workload: &Workload, seed: u64) -> Option<KeyDistribution>;
 
     /// Checks once whether a node is ready for clients.
     fn try_ready<'a>(&'a self, net: &'a Net, node: &'a Arc<str>, deadline: Duration) -> Attempt<'a>;
 
-    /// Asks `node` for the current leader. The result is `None` if the node does not name a leader.
+    /// Queries `node` for the current leader. Returns `None` if the node does not report a leader.
     fn ask_leader<'a>(
         &'a self,
         net: &'a Net,
@@ -159,39 +163,40 @@ pub trait Server {
 
 /// Nodes that exchange messages in a format that netsplit understands.
 pub trait MessageProtocol {
-    /// The command that draws these runs of it, if it has one of its own.
+    /// Returns the command line that generates `runs`, if the deployment has a dedicated command.
     fn command(&self, runs: &RunSelection<'_>) -> Option<String>;
 
-    /// Starts what its nodes may ask beside one another.
+    /// Starts the auxiliary services that the nodes can call.
     fn start_services(&self, sim: &mut Sim<'_>, seed: u64, net: &dyn Fn(&str) -> Net);
 
-    /// What a node did wrong when it ended a run early, if that is not a panic of the run's own code.
+    /// Returns the node error that ended the run early, or `None` if the run ended because of a panic in the
+    /// simulation's own code.
     fn mistake(&self, end: &Panicked, at: Duration) -> Option<Mistake>;
 
-    /// Adds to evidence what only somebody who reads its messages can know.
+    /// Adds details to `evidence` that require parsing the nodes' messages.
     fn explain(&self, evidence: &mut Evidence, recording: &Recording);
 
-    /// How its messages have what clients wrote, where that is not a text.
+    /// Returns the strings that represent a written value in messages, for values that are not strings themselves.
     fn in_messages(&self, value: &Value) -> Vec<String>;
 
-    /// Whether a node logged only a message that the network has carried, too.
+    /// Returns whether a log line only repeats a message that was also sent over the network.
     fn is_message(&self, log_line: &str) -> bool;
 }
 
-/// One try to use a node.
+/// A future for a single attempt to call a node.
 pub type Attempt<'a> = LocalBoxFuture<'a, Result<(), CallError>>;
 
-/// The length of a run's phases, and its step.
+/// The durations of a run's phases, its timeouts and its simulation step.
 pub struct Timing {
-    /// How long nodes have before the main phase.
+    /// The time that nodes have to start before the main phase.
     pub start: Duration,
-    /// How long they have after the last fault before they are asked what they hold.
+    /// The quiet period between the last fault and the final reads.
     pub quiet: Duration,
-    /// How long after that they have to answer.
+    /// The time that nodes have to respond to the final reads after the quiet period.
     pub recovery: Duration,
-    /// How long a client waits for an answer.
+    /// The client's timeout for a request.
     pub deadline: Duration,
-    /// The step of the simulation.
+    /// The length of a simulation step, in milliseconds.
     pub tick_ms: u64,
     /// The latency of each link to the clients, or `None` if it is generated from the seed.
     pub client_link_ms: Option<u64>,
@@ -199,10 +204,10 @@ pub struct Timing {
     pub node_link_ms: Option<u64>,
 }
 
-/// The least time that nodes have to answer the final reads.
+/// The minimum time that nodes have to respond to the final reads.
 pub const MIN_RECOVERY_TIME: Duration = Duration::from_secs(10);
 
-/// What the programs of a run depend on beside their description.
+/// The parameters of a run that its programs depend on, in addition to their config.
 pub struct RunParams<'p> {
     /// The workload of the run.
     pub workload: &'p Workload,
@@ -212,17 +217,17 @@ pub struct RunParams<'p> {
     pub clients: usize,
     /// The seed of the run.
     pub seed: u64,
-    /// The length of a simulation step.
+    /// The length of a simulation step, in milliseconds.
     pub tick_ms: u64,
     /// The format of the plan.
     pub plan_format: u32,
-    /// How the real Redis syncs that its nodes stand on, if they do.
+    /// The fsync policy of the real Redis server that backs the nodes, or `None` if there is no such server.
     pub redis: Option<Fsync>,
 }
 
-/// The runs that a command draws.
+/// The set of runs that a command line generates.
 pub struct RunSelection<'p> {
-    /// Their length, the rate of all requests, and how many clients there are; not known of a plan that was cut down.
+    /// The duration of a run, the total request rate and the number of clients. This is `None` for a shrunk plan.
     pub size: Option<(Duration, u32, usize)>,
     /// The names of the nemeses, separated by commas.
     pub nemesis: &'p str,
@@ -230,20 +235,20 @@ pub struct RunSelection<'p> {
     pub seeds: &'p str,
 }
 
-/// Programs, ready to be started.
+/// The programs of a run, ready to start.
 pub struct InstalledPrograms {
-    /// That of each host that has one.
+    /// The program of each host that runs a program, keyed by host name.
     pub nodes: BTreeMap<String, NodeProgram>,
-    /// That of each client with its arguments; none if clients are netsplit's own.
+    /// The command line of each client program. This is empty if the run uses netsplit's built-in clients.
     pub clients: Vec<Vec<String>>,
-    /// The port that clients ask.
+    /// The port that clients connect to.
     pub port: u16,
-    /// The ports on which they may reach one another, if they run in real time.
+    /// The ports on which the programs may connect to each other in real-time mode, or `None` in simulated time.
     pub real_time_ports: Option<BTreeSet<u16>>,
-    /// What the clocks of their machines show when the run begins, since the epoch.
+    /// The wall-clock time of the hosts at the start of the run, measured from the Unix epoch.
     pub initial_clock_time: Option<Duration>,
-    /// How they speak by their standard input and output, if they do.
+    /// The protocol that the programs use on standard input and output, if any.
     pub protocol: Option<Rc<dyn Protocol>>,
-    /// The host directories that they see in a special way.
+    /// The host directories that are mounted specially for the programs.
     pub mounts: Mounts,
 }

@@ -1,4 +1,4 @@
-//! Nodes that are futures in Rust: systems of netsplit's own, and those of its users.
+//! The deployment for nodes that are Rust futures, which includes both built-in and user-defined systems.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,10 +13,10 @@ use super::{DEFAULT_TICK_MS, Deployment, InstalledPrograms, RunParams, Settings,
 use crate::cluster::node_program::NodeProgram;
 use crate::cluster::{Mounts, ProgramsNotAllowedError};
 
-/// How long the set-up may take, if there is one.
+/// The time allowed for the setup phase, if the run has a setup phase.
 const SETUP_DURATION: Duration = Duration::from_secs(3);
 
-/// Their system says how a node starts, and the workload how clients ask it.
+/// The deployment for Rust nodes. The system defines how a node starts, and the workload defines how clients call it.
 pub(super) struct RustNodes;
 
 impl Deployment for RustNodes {
@@ -43,7 +43,7 @@ impl Deployment for RustNodes {
         }
     }
 
-    /// Their Redis may be a real one.
+    /// Returns the `redis-server` program if the nodes use a real Redis server.
     fn programs(&self, run: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
         let Some(fsync) = run.redis else { return Ok(None) };
         let appendfsync = if fsync == Fsync::EverySecond { "everysec" } else { "always" };

@@ -1,10 +1,11 @@
-//! The properties in which Rust nodes, real programs and Maelstrom nodes differ.
+//! The properties that differ between Rust nodes, real programs and Maelstrom nodes.
 
 use netsplit_nemesis::Nemesis;
 
 /// The properties of a [`Deployment`](super::Deployment).
 ///
-/// Code that treats the kinds of nodes differently reads the property that it depends on. It does not test for a kind.
+/// Code that treats the kinds of nodes differently should read the property that it depends on instead of testing for a
+/// specific kind.
 #[derive(Clone, Copy)]
 #[expect(clippy::struct_excessive_bools, reason = "the properties are independent of each other")]
 pub struct Settings {
@@ -14,7 +15,7 @@ pub struct Settings {
     pub nemesis_overrides: &'static [Nemesis],
     /// The length of the fault-free intervals between faults, in thousandths of the default length.
     pub calm_permille: u32,
-    /// The default nemeses are the ones that were chosen for servers.
+    /// Whether the default nemeses are the set that was chosen for servers.
     pub uses_server_fault_mix: bool,
     /// Connections survive a partition and retransmit with exponential backoff, as they do on Linux.
     pub has_tcp_backoff: bool,
@@ -32,7 +33,7 @@ pub struct Settings {
     pub may_redirect_requests: bool,
     /// The nodes do not publish their role, so netsplit infers the leader from their responses.
     pub infers_leader: bool,
-    /// The nodes may be set up incorrectly, so a run in which no request succeeds shows nothing about the system.
+    /// The nodes may be misconfigured, so a run in which no request succeeds is not evidence about the system.
     pub may_be_misconfigured: bool,
     /// A config file defines how the nodes start and how clients call them. netsplit looks for mistakes in that file.
     pub diagnoses_config: bool,
@@ -40,7 +41,7 @@ pub struct Settings {
     pub checks_exits: bool,
     /// The logs come from third-party code, so reports clean up, rank and quote their lines.
     pub has_unstructured_logs: bool,
-    /// netsplit knows the system's design and guarantees. Otherwise, a report describes only what the run recorded.
+    /// netsplit knows the system's design and guarantees. Otherwise, a report describes only the recorded events.
     pub has_known_design: bool,
     /// A run is inconclusive if none of its faults had an effect.
     pub requires_effective_fault: bool,

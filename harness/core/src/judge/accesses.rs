@@ -1,14 +1,14 @@
-//! A history of registers, sets, counters, lists or queues as plain writes and reads.
+//! Converts a history of register, set, counter, list or queue operations into plain reads and writes.
 
 use std::collections::BTreeMap;
 
 use netsplit_checker::{Operation, Outcome, Value};
 
-/// A write or a read of one object; a transaction has several.
+/// A read or write of a single object. A transaction consists of several accesses.
 pub(super) struct Access<'h> {
     pub(super) operation: Operation<'h>,
     pub(super) key: &'h Value,
-    /// What is written or was read; `None` for an increment, and for a read without an answer.
+    /// The value that was written or read. `None` for an increment, and for a read that did not succeed.
     pub(super) value: Option<&'h Value>,
 }
 
@@ -22,7 +22,7 @@ impl Access<'_> {
     }
 }
 
-/// Each in the order of their invocations.
+/// The writes and reads of a history, each in invocation order.
 #[derive(Default)]
 pub(super) struct Accesses<'h> {
     pub(super) writes: Vec<Access<'h>>,
@@ -53,7 +53,7 @@ impl<'h> Accesses<'h> {
         accesses
     }
 
-    /// Writes, each with a read that shows it. A count above 0 shows some increment.
+    /// Returns pairs of a write and a read that observed it. A counter value above 0 counts as observing an increment.
     pub(super) fn observed_writes(&self) -> impl Iterator<Item = (&Access<'h>, &Access<'h>)> {
         let writes: BTreeMap<_, _> = self.writes.iter().map(|write| ((write.key, write.value), write)).collect();
         let read_items = self
@@ -66,7 +66,8 @@ impl<'h> Accesses<'h> {
         })
     }
 
-    /// Whether a read shows a higher count than the increments that were asked of its own node until then.
+    /// Returns whether `read` observed a counter value higher than the number of increments sent to its own node before
+    /// the read completed.
     pub(super) fn includes_remote_increments(&self, read: &Access<'_>) -> bool {
         let increments = || self.writes.iter().filter(|write| write.value.is_none() && write.key == read.key);
         let count = read.value.and_then(Value::as_int).and_then(|count| usize::try_from(count).ok());

@@ -18,10 +18,11 @@ const MIN_TIMEOUTS: usize = 3;
 /// Minimum number of requests for which a success rate is meaningful. Shrunk runs usually have fewer.
 const MIN_REQUESTS: usize = 10;
 
-/// A run in which fewer requests succeed is inconclusive.
+/// The minimum percentage of requests that must succeed. Below this rate, the run is inconclusive.
 const MIN_SUCCESS_PERCENT: usize = 10;
 
-/// Without faults, at least this many reads must succeed. Writes get no such bound, because conflicts and quotas can reject most of them.
+/// The minimum percentage of reads that must succeed in a fault-free run. Writes have no such bound, because conflicts
+/// and quotas can reject most of them.
 const MIN_FAULT_FREE_READ_PERCENT: usize = 50;
 
 /// The operations of a run's main phase.
@@ -34,7 +35,7 @@ pub(super) struct MainPhase<'h> {
 /// The circumstances that can excuse a failed request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Conditions {
-    /// Nothing excuses it.
+    /// No fault was injected and the links are fast, so requests should not fail.
     Ideal,
     /// No fault was injected, but slow links or a busy host can cause timeouts.
     Slow,
@@ -128,7 +129,7 @@ mod tests {
 
     const DEADLINE: Duration = Duration::from_secs(1);
 
-    /// A number of operations of one type that end alike, and their duration.
+    /// A group of identical operations: their count, type, outcome and duration.
     type Group = (usize, &'static str, Kind, Duration);
 
     fn verdict(conditions: Conditions, groups: &[Group]) -> &'static str {
@@ -173,7 +174,7 @@ mod tests {
             (vec![ok(20, "read"), error(80, "cas")], ["pass"; 3]),
             (vec![ok(9, "txn"), error(91, "txn")], ["inconclusive"; 3]),
             (vec![ok(10, "txn"), error(90, "txn")], ["pass"; 3]),
-            // Shrunk runs are too small for a share to mean anything.
+            // Shrunk runs are too small for a failure rate to be meaningful.
             (vec![timeout(2, "write"), error(5, "read")], ["pass"; 3]),
         ] {
             let actual = [Conditions::Ideal, Conditions::Slow, Conditions::Faults]

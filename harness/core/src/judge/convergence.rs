@@ -1,4 +1,4 @@
-//! Convergence: whether all nodes answer the final reads each the same, and when they did.
+//! Measures convergence: whether all nodes return the same value for each final read, and how long that took.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,35 +9,35 @@ use netsplit_checker::{Operation, Outcome, Value};
 pub use crate::compat::in_judge_convergence::*;
 use crate::plan::Plan;
 
-/// Its name in version 0.1.0.
+/// The name of [`Agreement`] in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "it is `Agreement` now")]
 pub type Fared = Agreement;
 
-/// How a final read fared.
+/// How a final read compares with the other reads of the same request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Agreement {
-    /// It was answered as most were that asked the same.
+    /// The read returned the most common response to its request.
     Agrees,
-    /// It was answered otherwise.
+    /// The read returned a value other than the most common response.
     Differs,
-    /// It was not answered, and asked again if there was time.
+    /// The read did not succeed. It was retried if time remained.
     Unanswered,
 }
 
-/// A final read.
+/// A read from the final phase of a run, after all faults have healed.
 #[derive(Clone, Copy, Debug)]
 pub struct Read<'a> {
-    /// The node that was asked.
+    /// The node that received the request.
     pub node: &'a str,
-    /// What was asked: a key and a value.
+    /// The key and value of the request.
     pub asked: (&'a Value, &'a Value),
-    /// When it ended.
+    /// The time at which the read completed.
     pub at: Duration,
-    /// How.
+    /// Whether the response matches the most common response.
     pub agreement: Agreement,
 }
 
-/// The final reads of a run in the order of their invocations.
+/// Returns the final reads of a run, in invocation order.
 pub fn final_reads<'a>(plan: &Plan, operations: &[Operation<'a>]) -> Vec<Read<'a>> {
     let settle_time = Duration::from_millis(plan.settled_ms());
     let final_ops: Vec<&Operation<'a>> =
@@ -57,7 +57,7 @@ pub fn final_reads<'a>(plan: &Plan, operations: &[Operation<'a>]) -> Vec<Read<'a
     final_ops.iter().filter_map(to_read).collect()
 }
 
-/// When every fault is healed.
+/// Returns the time at which all faults are healed.
 fn heal_time(plan: &Plan) -> Duration {
     Duration::from_millis(plan.length_ms)
 }
@@ -66,7 +66,8 @@ fn request_of<'a>(operation: &Operation<'a>) -> (&'a Value, &'a Value) {
     (&operation.invocation.key, &operation.invocation.value)
 }
 
-/// What was answered most often to each question; of several the least, so that it is the same every time.
+/// Returns the most common response to each request. Ties go to the smallest value, so that the result is
+/// deterministic.
 fn most_common_responses<'a>(operations: &[&Operation<'a>]) -> BTreeMap<(&'a Value, &'a Value), &'a Value> {
     let mut counts: BTreeMap<_, BTreeMap<&Value, usize>> = BTreeMap::new();
     for operation in operations {
@@ -79,7 +80,8 @@ fn most_common_responses<'a>(operations: &[&Operation<'a>]) -> BTreeMap<(&'a Val
     counts.into_iter().filter_map(|(request, responses)| Some((request, most_common(responses)?.0))).collect()
 }
 
-/// How long after the heal the last of all nodes had answered every final read, if all answers to each are the same.
+/// Returns the time from healing the faults until every node had responded to every final read. Returns `None` if the
+/// responses disagree or any response is missing.
 pub fn convergence_time(plan: &Plan, reads: &[Read<'_>]) -> Option<Duration> {
     let successful_reads = || reads.iter().filter(|read| read.agreement != Agreement::Unanswered);
     if successful_reads().any(|read| read.agreement == Agreement::Differs) {

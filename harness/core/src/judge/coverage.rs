@@ -1,9 +1,9 @@
-//! What a batch of runs really tested: which pairs of hosts were really split, which host was really alone, and so on, each counted
-//! only when the fault stood in the way of a message or met an operation.
+//! Measures fault coverage for a batch of runs: which host pairs were partitioned, which hosts were isolated, and so
+//! on. A goal counts as covered only if the fault blocked a message or overlapped with an operation.
 //!
-//! Beside it stands how many random cuts would cover the same goals: if a random test covers each of m goals with a chance of at
-//! least p, then ln(m/ε) / −ln(1−p) tests cover all of them with a chance of 1−ε (Majumdar & Niksic, "Why is random testing
-//! effective for partition tolerance bugs?", POPL 2018, the general construction).
+//! The report also estimates how many random partitions would cover the same goals. If a random test covers each of m
+//! goals with probability at least p, then ln(m/ε) / −ln(1−p) tests cover all goals with probability 1−ε (Majumdar &
+//! Niksic, "Why is random testing effective for partition tolerance bugs?", POPL 2018, the general construction).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -16,28 +16,28 @@ use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::recording::Recording;
 
-/// Most hosts whose bipartitions are all a goal: 63 of them.
+/// The maximum number of hosts for which every bipartition is a coverage goal. Seven hosts have 63 bipartitions.
 const MAX_BIPARTITION_HOSTS: usize = 7;
 
-/// The chance that random cuts may leave a goal uncovered.
+/// The accepted probability (ε) that random partitions leave a goal uncovered.
 const MISS_PROBABILITY: f64 = 0.05;
 
-/// A kind of goal.
+/// A kind of coverage goal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Goal {
-    /// Two hosts that talk to each other are cut apart.
+    /// Two hosts that communicate are partitioned from each other.
     Split,
-    /// A host is cut from all that it talks to.
+    /// A host is partitioned from every host that it communicates with.
     Isolated,
-    /// All hosts are cut into exactly these two sides.
+    /// The hosts are partitioned into two specific groups.
     Bipartition,
-    /// Messages from one host to another are lost, and those in the other direction pass.
+    /// Messages from one host to another are dropped, while the reverse direction works.
     OneWay,
-    /// A host is stopped while it works on a write.
+    /// A host is stopped while it is processing a write.
     Crash,
-    /// A node answers a read while a fault is there.
+    /// A node serves a read while a fault is active.
     ReadDuring,
-    /// A node answers a read after a fault.
+    /// A node serves a read after a fault has healed.
     ReadAfter,
 }
 
@@ -54,7 +54,8 @@ impl Goal {
         }
     }
 
-    /// The chance that a cut into two random sides covers one goal of this kind, of `hosts` hosts; `None` if it is not about cuts.
+    /// Returns the probability that a random bipartition of `hosts` hosts covers a given goal of this kind. Returns
+    /// `None` if the goal does not concern partitions.
     fn hit_probability(self, hosts: usize) -> Option<f64> {
         let bipartitions = || 2_f64.powi(i32::try_from(hosts).unwrap_or(i32::MAX) - 1) - 1.0;
         match self {
@@ -65,7 +66,7 @@ impl Goal {
     }
 }
 
-/// The goals of one run or of a batch: all of them, and which were reached.
+/// The coverage goals of a run or a batch of runs, and whether each goal was reached.
 #[derive(Clone, Debug, Default)]
 pub struct Coverage {
     host_count: usize,
@@ -73,7 +74,7 @@ pub struct Coverage {
 }
 
 impl Coverage {
-    /// What the run of `case` covered.
+    /// Computes the coverage of a single run.
     pub fn from_run(case: &Case, recording: &Recording) -> Coverage {
         let hosts = case.cluster().hosts();
         let mut coverage = Coverage { host_count: hosts.len(), goals: BTreeMap::new() };
@@ -95,7 +96,7 @@ impl Coverage {
         coverage
     }
 
-    /// Takes in what another run covered.
+    /// Merges the coverage of another run into this coverage.
     pub fn add(&mut self, other: &Coverage) {
         self.host_count = self.host_count.max(other.host_count);
         for (goal, names) in &other.goals {
@@ -105,7 +106,8 @@ impl Coverage {
         }
     }
 
-    /// One line a kind of goal: how many of all, what is missing, and how many random cuts it takes.
+    /// Returns one summary line per kind of goal. Each line shows the covered and total counts and, where applicable,
+    /// the number of random partitions needed to cover all goals.
     pub fn summary_lines(&self) -> Vec<String> {
         let counts = self.goals.iter().filter(|(_, names)| !names.is_empty()).map(|(goal, names)| {
             let covered = names.values().filter(|covered| **covered).count();
@@ -123,7 +125,7 @@ impl Coverage {
         counts.collect()
     }
 
-    /// The goals that were not reached, each in words.
+    /// Returns a description of each goal that was not reached.
     pub fn missing(&self) -> Vec<String> {
         let goals =
             self.goals.iter().flat_map(|(goal, names)| names.iter().map(move |(name, covered)| (goal, name, covered)));
@@ -154,7 +156,8 @@ impl Coverage {
         }
     }
 
-    /// A side is a set of hosts as bits; the side of the first host names the bipartition.
+    /// Records the bipartition goals. Each side is a bit set of hosts, and the side that contains the first host
+    /// identifies the bipartition.
     fn record_bipartitions(&mut self, network: &Network, hosts: &[String]) {
         let all_hosts_mask = (1_usize << hosts.len()) - 1;
         for side in (1..all_hosts_mask).filter(|side| side & 1 == 1) {
@@ -217,19 +220,20 @@ impl Coverage {
     }
 }
 
-/// Whether an operation of this name shows something: a transaction may.
+/// Returns whether an operation named `f` can read data. A transaction can include reads.
 fn is_read(f: &str) -> bool {
     matches!(f, "read" | "txn")
 }
 
-/// How many random cuts cover `goals` goals of this chance each.
+/// Returns the number of random partitions needed to cover `goals` goals, if each goal is hit with probability
+/// `probability`.
 fn partitions_needed(goals: usize, probability: f64) -> f64 {
     #[expect(clippy::cast_precision_loss, reason = "there are few goals")]
     let goals = goals as f64;
     ((goals / MISS_PROBABILITY).ln() / -(1.0 - probability).ln()).ceil()
 }
 
-/// Whether `host` worked on a write for a client; all writes are Redis's work.
+/// Returns whether `host` was processing a client's write at time `at`. The Redis host takes part in every write.
 fn write_in_flight(recording: &Recording, host: &str, at: Duration) -> bool {
     let earlier_events = recording.history.events.iter().take_while(|event| event.time < at);
     let mut has_pending_write = BTreeMap::new();
@@ -241,17 +245,17 @@ fn write_in_flight(recording: &Recording, host: &str, at: Duration) -> bool {
     has_pending_write.values().any(|write| *write)
 }
 
-/// The network of a run: who talks to whom, and the times between which cuts changed.
+/// The network activity of a run: which hosts communicated, and the intervals between partition changes.
 struct Network {
     host_count: usize,
     has_traffic: Vec<bool>,
     intervals: Vec<Interval>,
 }
 
-/// A cut, the hosts that it aims at, and when it was there, from and to, in milliseconds.
+/// A partition fault, its target hosts, and its active intervals as `(start_ms, end_ms)` pairs.
 type Partition<'r> = (&'r Fault, &'r [String], Vec<(u64, u64)>);
 
-/// A time in which the cuts did not change.
+/// A time interval during which the active partitions did not change.
 struct Interval {
     host_count: usize,
     blocked: Vec<bool>,
@@ -284,7 +288,7 @@ impl Network {
         Network { host_count: hosts.len(), has_traffic, intervals: intervals.collect() }
     }
 
-    /// Whether the two ever sent each other anything.
+    /// Returns whether either host ever sent a message to the other.
     fn communicate(&self, a: usize, b: usize) -> bool {
         self.has_traffic[a * self.host_count + b] || self.has_traffic[b * self.host_count + a]
     }
@@ -295,7 +299,7 @@ impl Interval {
         self.blocked[a * self.host_count + b] && self.blocked[b * self.host_count + a]
     }
 
-    /// Nothing passes, and something wanted to.
+    /// Returns whether the two hosts were partitioned and at least one message was sent between them.
     fn blocks_traffic(&self, a: usize, b: usize) -> bool {
         self.is_partitioned(a, b)
             && self.sent_counts[a * self.host_count + b] + self.sent_counts[b * self.host_count + a] > 0
@@ -307,7 +311,8 @@ impl Interval {
     }
 }
 
-/// Who ever sent something to whom, and how much in the time after each change until the next.
+/// Returns which links ever carried a message, and the number of messages per link in each interval between consecutive
+/// `change_times_ms`.
 fn count_traffic(recording: &Recording, hosts: &[String], change_times_ms: &[u64]) -> (Vec<bool>, Vec<Vec<u64>>) {
     let link_count = hosts.len() * hosts.len();
     let (mut has_traffic, mut sent_counts) =
@@ -339,7 +344,7 @@ mod tests {
     use crate::registry::Registry;
     use crate::simulate;
 
-    /// What a run of `redis` with one fault covers, of three nodes.
+    /// Returns the coverage of a three-node `redis` run with a single fault.
     fn coverage_with_fault(nemesis: &str, fault: Fault) -> Coverage {
         let time_limit = Duration::from_secs(4);
         let config = Config { nemesis: nemesis.into(), nodes: 3, time_limit, ..Config::default() };

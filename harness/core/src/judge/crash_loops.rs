@@ -1,7 +1,8 @@
-//! Detects programs that fail again and again when no fault explains it.
+//! Detects programs that crash repeatedly when no fault explains the crashes.
 //!
-//! The supervisor restarts a program that exits, so clients may not notice a crash loop. A single exit can be deliberate, and a program
-//! may fail during startup until its dependencies are up. Neither counts.
+//! The supervisor restarts a program that exits, so clients may not notice a crash loop. A single exit can be
+//! deliberate, and a program may fail during startup until its dependencies are up. Neither case counts as a crash
+//! loop.
 
 use std::time::Duration;
 
@@ -40,7 +41,7 @@ pub(super) fn find(case: &Case, recording: &Recording) -> Vec<Mistake> {
 struct Phases {
     start: Duration,
     first_fault: Duration,
-    /// When all faults are healed. `None` if they may have damaged the node permanently.
+    /// The time at which all faults are healed. `None` if the faults may have damaged the node permanently.
     healed: Option<Duration>,
     end: Duration,
 }

@@ -1,7 +1,8 @@
-//! Programs that crashed, panicked or threw by themselves.
+//! Detects programs that crashed, panicked or threw an uncaught exception without being killed by a fault.
 //!
-//! To end is often right: a server that can't trust its disk, has lost its lease or finds no peer at its start leaves the rest to its
-//! supervisor. So only an end counts that nobody meant, of a program that was up, with sound storage, under faults that it tolerates.
+//! Exiting is often correct. A server that cannot trust its disk, has lost its lease, or finds no peer at startup
+//! relies on its supervisor to restart it. An exit therefore counts as a crash only if it was unintentional, the
+//! program had started successfully, its storage was intact, and the faults were within its fault model.
 
 use std::time::Duration;
 
@@ -12,10 +13,10 @@ use crate::plan::case::Case;
 use crate::recording::node_errors::{CRASHED, describe_crash};
 use crate::recording::{Exit, Mistake, Recording, log};
 
-/// SIGILL, SIGBUS, SIGFPE and SIGSEGV. Not SIGABRT: some servers give up by `abort`.
+/// SIGILL, SIGBUS, SIGFPE and SIGSEGV. SIGABRT is excluded because some servers exit deliberately by calling `abort`.
 const CRASH_SIGNALS: [i32; 4] = [4, 7, 8, 11];
 
-/// What runtimes print of a panic, a failed assertion, or an exception that nobody caught.
+/// Text that language runtimes print for a panic, a failed assertion or an uncaught exception.
 const CRASH_MARKERS: &[&str] = &[
     "Traceback (most recent call last)",
     "panicked at",
@@ -33,10 +34,10 @@ const CRASH_MARKERS: &[&str] = &[
     "Crash dump is being written",
 ];
 
-/// An older trace is of something that the program has survived.
+/// The maximum time between a stack trace and the exit. An older trace belongs to an error that the program survived.
 const EXIT_WINDOW: Duration = Duration::from_millis(100);
 
-/// The first crash of each node.
+/// Returns the first crash of each node.
 pub fn find(case: &Case, recording: &Recording) -> Vec<Mistake> {
     let disturbances = Disturbances::from_run(case, recording);
     let mut crashes: Vec<Mistake> = Vec::new();
@@ -48,7 +49,7 @@ pub fn find(case: &Case, recording: &Recording) -> Vec<Mistake> {
         };
         let was_up = || {
             if let Some(end) = disturbances.last_exit_time(host, at) {
-                // An answer of the former process may have been under way.
+                // A response from the previous process may still have been in flight.
                 return has_responded_since(end + EXIT_WINDOW);
             }
             let is_first_exit = !recording.exits.iter().any(|exit| exit.host == *host && exit.at_ms < *at_ms);
@@ -70,7 +71,7 @@ pub fn find(case: &Case, recording: &Recording) -> Vec<Mistake> {
 }
 
 fn is_crash<'l>(status: i32, mut last_lines: impl Iterator<Item = &'l str>) -> bool {
-    // A shell ends with 128 more than the signal that ended its program.
+    // A shell exits with status 128 + N when its child is killed by signal N.
     let signal = if status < 0 { -status } else { status - 128 };
     CRASH_SIGNALS.contains(&signal)
         || status != 0 && last_lines.any(|line| CRASH_MARKERS.iter().any(|marker| line.contains(marker)))

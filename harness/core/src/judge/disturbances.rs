@@ -1,4 +1,5 @@
-//! What faults may excuse in a run of programs: a write that no read shows, and a program that ends.
+//! Tracks the faults and process exits in a run of real programs. These events can explain a write that no read
+//! observed, or a program that exited.
 
 use std::time::Duration;
 
@@ -8,14 +9,14 @@ use netsplit_nemesis::fault::DiskFaultKind;
 use crate::plan::case::Case;
 use crate::recording::Recording;
 
-/// The faults that began, and the programs that ended by themselves.
+/// The faults that started during a run, and the programs that exited on their own.
 pub(super) struct Disturbances(Vec<Disturbance>);
 
 struct Disturbance {
     start: Duration,
     end: Duration,
     hosts: Vec<String>,
-    /// `None` for a program that ended by itself.
+    /// The fault, or `None` if a program exited on its own.
     fault: Option<Fault>,
 }
 
@@ -48,8 +49,7 @@ impl Disturbances {
         self.started_before(time).next().is_none()
     }
 
-    /// Whether nothing was wrong when something was `write_time` and when it was `read_time`, and no process ended in
-    /// between.
+    /// Returns whether no fault was active at the time of the write or the read, and no process exited between them.
     pub(super) fn is_undisturbed(&self, write_time: Duration, read_time: Duration) -> bool {
         self.started_before(read_time).all(|disturbance| {
             disturbance.end < write_time
@@ -57,7 +57,7 @@ impl Disturbances {
         })
     }
 
-    /// When a process of `host` last ended before `time`.
+    /// Returns the last time before `time` at which a process on `host` exited or was killed.
     pub(super) fn last_exit_time(&self, host: &str, time: Duration) -> Option<Duration> {
         let exits = self.started_before(time).filter(|disturbance| {
             disturbance.ends_processes() && disturbance.hosts.iter().any(|target| target == host)
@@ -65,7 +65,8 @@ impl Disturbances {
         exits.map(|disturbance| disturbance.start).max()
     }
 
-    /// Whether `host` may have met with failed or damaged storage by `time`: its own, or that of a peer, which then contradicts it.
+    /// Returns whether `host` may have encountered failed or corrupted storage by `time`. A peer's storage also counts,
+    /// because a damaged peer can contradict the host.
     #[deny(clippy::wildcard_enum_match_arm)]
     pub(super) fn may_see_storage_failure(&self, host: &str, time: Duration) -> bool {
         self.0.iter().filter(|disturbance| disturbance.start <= time).any(|disturbance| match &disturbance.fault {

@@ -1,4 +1,5 @@
-//! What the faults of a run really hit: messages, operations, connections, bytes. A fault that hit nothing tested nothing.
+//! Measures how each fault affected messages, operations, connections and stored bytes. A fault that had no effect
+//! tested nothing.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,27 +15,27 @@ use serde::{Deserialize, Serialize};
 use crate::plan::Plan;
 use crate::recording::Recording;
 
-/// What a fault hit.
+/// The measured effect of a single fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Effect {
-    /// The step's id.
+    /// The ID of the fault's step in the schedule.
     pub step: u32,
-    /// The fault, as a person reads it.
+    /// A human-readable description of the fault.
     pub fault: String,
-    /// When it began and when it was healed, in milliseconds.
+    /// The times at which the fault started and healed, in milliseconds.
     pub window_ms: (u64, u64),
-    /// What it hit and how often, such as `messages blocked`; what it did not hit is left out.
+    /// The count for each kind of effect, such as `messages blocked`. Zero counts are omitted.
     pub hits: BTreeMap<String, u64>,
 }
 
 impl Effect {
-    /// Whether it hit anything at all.
+    /// Returns whether the fault had any effect.
     pub fn is_effective(&self) -> bool {
         !self.hits.is_empty()
     }
 }
 
-/// What every step of the schedule hit, measured on the record of the network, on the history and in the simulation.
+/// Measures the effect of each step in the schedule, using the message log, the history and the simulation's counters.
 pub(crate) fn measure_effects(plan: &Plan, recording: &Recording) -> Vec<Effect> {
     let no_impact = FaultImpact::default();
     plan.schedule
@@ -52,13 +53,13 @@ pub(crate) fn measure_effects(plan: &Plan, recording: &Recording) -> Vec<Effect>
         .collect()
 }
 
-/// A step, and all that could show what it hit.
+/// A schedule step, with all the data needed to measure its effect.
 struct StepContext<'r> {
     recording: &'r Recording,
     nodes: &'r [String],
     step: &'r Step,
     impact: &'r FaultImpact,
-    /// When it was really there.
+    /// The intervals during which the fault was active, in milliseconds.
     pulses: Vec<(u64, u64)>,
     window_ms: (u64, u64),
 }
@@ -75,7 +76,8 @@ impl StepContext<'_> {
             FaultClass::Partition => {
                 let blocked = |from: &str, to: &str| fault.blocks(&self.impact.hosts, from, to);
                 add_hits("messages blocked", self.count_sent(|_| true, blocked));
-                // Sockets of turmoil's own are not recorded: what is known of them is whom clients asked.
+                // Traffic on turmoil's own sockets is not recorded, so count the client requests to partitioned nodes
+                // instead.
                 if self.recording.record.messages.is_empty() {
                     add_hits("operations during the cut", self.count_invocations(|node| self.is_partitioned(node)));
                 }
@@ -85,7 +87,7 @@ impl StepContext<'_> {
                 let refused = self.count_sent(|message| message.what == MessageEvent::Connect, is_to_target);
                 add_hits("operations interrupted", interrupted);
                 add_hits("connections refused", refused);
-                // Where nobody asked at that time, what a process had in memory is gone all the same.
+                // Killing an idle process still has an effect, because the process loses its in-memory state.
                 if interrupted + refused == 0 {
                     add_hits("processes killed", self.impact.hosts.len() as u64);
                 }
@@ -99,7 +101,7 @@ impl StepContext<'_> {
                 add_hits("messages delayed", self.count_sent(|_| true, involves_target));
             }
             FaultClass::Clock => add_hits("operations under a wrong clock", self.count_overlapping()),
-            // The simulation has counted what these hit.
+            // The simulation has already counted the effects of the remaining faults.
             FaultClass::Messages | FaultClass::ThreadOrder | FaultClass::Disk => {}
         }
         hits
@@ -109,14 +111,14 @@ impl StepContext<'_> {
         self.impact.hosts.iter().any(|target| target == host)
     }
 
-    /// Whether a cut is between this node and another, or the clients.
+    /// Returns whether the fault partitions `node` from another node or from the clients.
     fn is_partitioned(&self, node: &str) -> bool {
         let (fault, hosts) = (&self.step.fault, &self.impact.hosts);
         let mut others = self.nodes.iter().map(String::as_str).chain([CLIENTS]).filter(|other| *other != node);
         others.any(|other| fault.blocks(hosts, node, other) || fault.blocks(hosts, other, node))
     }
 
-    /// How many operations clients asked of such nodes while it was there.
+    /// Counts the operations that clients invoked while the fault was active, on nodes that match `node_filter`.
     fn count_invocations(&self, node_filter: impl Fn(&str) -> bool) -> u64 {
         let (from, to) = (Duration::from_millis(self.window_ms.0), Duration::from_millis(self.window_ms.1));
         let events = self.recording.history.events.iter().filter(|event| (from..to).contains(&event.time));
@@ -125,7 +127,8 @@ impl StepContext<'_> {
         invocations.filter(|event| event.node.as_ref().is_some_and(|node| node_filter(node))).count() as u64
     }
 
-    /// How many messages and connection attempts of a kind went out while the fault was there, between such hosts.
+    /// Counts the messages and connection attempts that were sent while the fault was active and that match both
+    /// filters.
     fn count_sent(&self, message_filter: impl Fn(&Message) -> bool, link_filter: impl Fn(&str, &str) -> bool) -> u64 {
         let record: &MessageLog = &self.recording.record;
         let host_count = record.hosts.len();
@@ -144,13 +147,13 @@ impl StepContext<'_> {
         count
     }
 
-    /// How many operations at the hosts that it hits were under way when it began.
+    /// Counts the operations that were in flight on the target hosts when the fault started.
     fn count_in_flight(&self) -> u64 {
         let at = Duration::from_millis(self.window_ms.0);
         self.invoked_before(at) - self.completed_before(at)
     }
 
-    /// How many operations at the hosts that it hits were under way at any time of it.
+    /// Counts the operations that were in flight on the target hosts at any time during the fault.
     fn count_overlapping(&self) -> u64 {
         let (from, to) = (Duration::from_millis(self.window_ms.0), Duration::from_millis(self.window_ms.1));
         self.invoked_before(to) - self.completed_before(from)
@@ -166,7 +169,8 @@ impl StepContext<'_> {
             as u64
     }
 
-    /// What clients asked the hosts that it hits; of Redis, every operation asks something.
+    /// Returns the client events on the target hosts. If Redis is a target, all events are included, because every
+    /// operation uses Redis.
     fn target_events(&self) -> impl Iterator<Item = &Event> {
         let history: &History = &self.recording.history;
         let targets_redis = self.is_target(REDIS);

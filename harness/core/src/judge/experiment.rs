@@ -1,44 +1,45 @@
-//! What a run would have shown, had one thing been different: each was really run. By these a report names causes.
+//! Counterfactual experiments: reruns of a plan with a single change. Reports use the results to identify the cause of
+//! an anomaly.
 
 use serde::{Deserialize, Serialize};
 
 use super::Overall;
 
-/// A run that differs from another in one thing.
+/// A rerun that differs from the original run by a single change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Experiment {
-    /// The step of the schedule that was changed; `None` for [`Change::UsualDisks`].
+    /// The ID of the schedule step that was changed, or `None` for [`Change::UsualDisks`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub step: Option<u32>,
-    /// What was different about it.
+    /// The change that was applied.
     #[serde(flatten)]
     pub change: Change,
-    /// Whether it showed the same anomaly again.
+    /// Whether the rerun reproduced the anomaly.
     pub shows: bool,
-    /// What that run showed as a whole.
+    /// The overall verdict of the rerun.
     pub overall: Overall,
 }
 
-/// How a fault was changed, or what else.
+/// The change that an experiment makes to a fault or to the environment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "change", rename_all = "kebab-case")]
 pub enum Change {
-    /// It was left out.
+    /// The fault was removed.
     Without,
-    /// It ended earlier.
+    /// The fault ended earlier.
     Shorter {
-        /// How long it lasted, in milliseconds.
+        /// The shortened duration of the fault, in milliseconds.
         lasts_ms: u64,
     },
-    /// It cut one link only when a message had passed there.
+    /// The partition of one link was delayed until a specific message had been delivered.
     LetsPass {
-        /// Who sent the message.
+        /// The host that sent the message.
         from: String,
-        /// Whom it was for.
+        /// The host that the message was addressed to.
         to: String,
-        /// When it was sent, in milliseconds.
+        /// The time at which the message was sent, in milliseconds.
         sent_ms: u64,
     },
-    /// No disk was slower than usual.
+    /// All disks ran at their default speed.
     UsualDisks,
 }

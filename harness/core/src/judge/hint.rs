@@ -1,11 +1,11 @@
-//! Signs that a test is wrong, and not what it tests.
+//! Detects signs that the test is misconfigured, as opposed to a bug in the system under test.
 
 use netsplit_checker::{History, Outcome, Value};
 
-/// So many writes and reads tell more than chance.
+/// The minimum number of writes and of reads needed to rule out a coincidence.
 const MIN_OPERATIONS: usize = 5;
 
-/// What to look at first, where a whole run shows something that no service does.
+/// Returns a troubleshooting hint if the history as a whole is implausible for any working service.
 pub fn hint(history: &History) -> Option<&'static str> {
     let operations = history.operations().ok()?;
     let ok_values = |f: &str| -> Vec<&Value> {
@@ -32,7 +32,7 @@ mod tests {
 
     use super::*;
 
-    /// Writes and reads in turn; the reads answer `read_value`.
+    /// Builds a history of alternating writes and reads, in which every read returns `read_value`.
     fn history(count: u64, read_value: &Value) -> History {
         let event = |index: u64, kind, f: &str, value: &Value| Event {
             index,

@@ -1,7 +1,7 @@
-//! What nodes promise one another: findings of which no client need have heard.
+//! Reports violations of invariants between nodes. These violations are findings even if no client observed them.
 //!
-//! Source of most names: Diego Ongaro and John Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX ATC 2014,
-//! figure 3.
+//! Most invariant names come from Diego Ongaro and John Ousterhout, "In Search of an Understandable Consensus
+//! Algorithm", USENIX ATC 2014, figure 3.
 
 use netsplit_checker::{Evidence, Verdict};
 use netsplit_runtime::node::monitor::{Invariant, Observation, Violation};
@@ -9,15 +9,15 @@ use netsplit_runtime::node::monitor::{Invariant, Observation, Violation};
 use crate::judge::CheckerResult;
 use crate::recording::format_timestamp;
 
-/// Why a second vote matters.
+/// Explains why a node must vote only once per term.
 const QUORUM_INTERSECTION_NOTE: &str = "A leader needs votes from a majority, and any two majorities share a node. A term therefore has only one \
      leader, provided that each node votes only once.";
 
-/// What a second vote can lead to.
+/// Explains the possible consequence of a second vote.
 const SPLIT_BRAIN_NOTE: &str = "Two nodes can now lead in the same term and commit different entries at the same index, even if that did \
      not happen in this run.";
 
-/// The finding that two nodes contradict each other.
+/// Converts an invariant violation into a checker result.
 pub fn report_violation(violation: &Violation) -> CheckerResult {
     let Violation { invariant, first, second } = violation;
     let (checker, anomaly, summary, steps) = match invariant {
@@ -108,7 +108,7 @@ pub fn report_violation(violation: &Violation) -> CheckerResult {
     CheckerResult { checker: checker.into(), verdict: Verdict::Invalid(vec![evidence]) }
 }
 
-/// A finding: its checker, its anomaly, a summary, and the steps.
+/// The parts of a finding: checker name, anomaly name, summary and explanation steps.
 type FindingParts = (&'static str, &'static str, String, [String; 4]);
 
 fn describe_removed_entry(node: &str, index: u64, first: &Observation, second: &Observation) -> FindingParts {

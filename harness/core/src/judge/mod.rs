@@ -1,4 +1,5 @@
-//! Judging a run: its checkers' verdicts, whether its faults hit anything, whether every node came back.
+//! Computes the verdict of a run. Runs the checkers, and verifies that the faults had an effect and that every node
+//! recovered.
 
 mod accesses;
 mod availability;
@@ -36,27 +37,27 @@ use crate::plan::case::Case;
 use crate::recording::error_kinds::ErrorKinds;
 use crate::recording::{EarlyEnd, Mistake, Panicked, Recording, Stuck, digest};
 
-/// What stands in the place of all checkers where the test itself is wrong.
+/// The pseudo-checker name that replaces all checker results when the test is misconfigured.
 const SETUP_CHECKER: &str = "test-setup";
 
-/// What a run shows, as a whole.
+/// The overall verdict of a run, ordered from least to most severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Overall {
-    /// Every claim holds, and the run could have refuted them.
+    /// No guarantee was violated, and the run could have exposed a violation.
     Valid,
-    /// Every claim holds, but nothing could have refuted one of them.
+    /// No guarantee was violated, but the run did not exercise the system enough to expose a violation.
     Vacuous,
-    /// A checker could not decide.
+    /// A checker could not reach a verdict.
     Unknown,
-    /// After the heal, a node did not answer in time.
+    /// A node did not respond in time after all faults had healed.
     Liveness,
-    /// A claim is contradicted, or a node panicked.
+    /// A guarantee was violated, or a node panicked.
     Invalid,
 }
 
 impl Overall {
-    /// The exit code of a command that ends with this.
+    /// Returns the process exit code for this verdict.
     pub fn exit_code(self) -> u8 {
         match self {
             Overall::Valid => 0,
@@ -66,7 +67,7 @@ impl Overall {
         }
     }
 
-    /// Returns the name of the verdict in text for people. Two verdicts share the name `inconclusive`.
+    /// Returns the human-readable name of the verdict. Two verdicts share the name `inconclusive`.
     pub fn label(self) -> &'static str {
         match self {
             Overall::Valid => "valid",
@@ -76,7 +77,7 @@ impl Overall {
         }
     }
 
-    /// Returns the stable value that JSON, CSV and CSS classes use. Use [`Overall::label`] in text for people.
+    /// Returns the stable identifier used in JSON, CSV and CSS classes. Use [`Overall::label`] for human-readable text.
     pub fn as_str(self) -> &'static str {
         match self {
             Overall::Valid => "valid",
@@ -88,55 +89,56 @@ impl Overall {
     }
 }
 
-/// How many operations there were. The numbers may be from a stranger's file.
+/// Returns the total number of operations. The sum saturates because the counts may come from an untrusted file.
 pub fn total_operations(group: &Summary) -> u64 {
     group.ok.saturating_add(group.fail).saturating_add(group.info)
 }
 
-/// One checker's answer.
+/// The result of a single checker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CheckerResult {
-    /// The checker.
+    /// The name of the checker.
     pub checker: String,
-    /// Its answer.
+    /// The checker's verdict.
     #[serde(flatten)]
     pub verdict: Verdict,
 }
 
-/// The results of a run, as `results.json` holds them.
+/// The results of a run, as stored in `results.json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Results {
-    /// The worst of all below.
+    /// The most severe verdict implied by the other fields.
     pub overall: Overall,
-    /// Every checker's answer.
+    /// The result of each checker.
     pub verdicts: Vec<CheckerResult>,
-    /// Why a pass means nothing, if it does.
+    /// The reason that a pass would be inconclusive, if any.
     pub vacuous: Option<String>,
-    /// Nodes that did not answer after the heal.
+    /// The nodes that did not respond after all faults had healed.
     pub stuck: Vec<Stuck>,
-    /// What the faults hit.
+    /// The measured effect of each fault.
     pub effects: Vec<Effect>,
-    /// Availability and latency.
+    /// Availability and latency statistics.
     pub stats: Stats,
-    /// Messages that crossed the network.
+    /// The number of messages sent over the network.
     pub messages: u64,
-    /// Simulated time from start to end.
+    /// The simulated duration of the run.
     pub simulated: Duration,
-    /// The digest of the history and of the record of messages.
+    /// The digest of the history and the message log.
     pub digest: String,
-    /// Runs that differ from this one in one thing: they were made when it was shrunk.
+    /// Reruns with a single change each, performed while shrinking this run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub experiments: Vec<Experiment>,
 }
 
 impl Results {
-    /// False if the test itself is wrong; [`Results::vacuous`] says how.
+    /// Returns `false` if the checkers were skipped because the test is misconfigured. [`Results::vacuous`] contains
+    /// the reason.
     #[doc(hidden)]
     pub fn was_checked(&self) -> bool {
         !self.verdicts.iter().any(|result| result.checker == SETUP_CHECKER)
     }
 
-    /// All evidence, the first first.
+    /// Returns all evidence in order, each paired with the name of its checker.
     pub fn evidence(&self) -> impl Iterator<Item = (&str, &Evidence)> {
         self.verdicts.iter().flat_map(|result| {
             let evidence: &[Evidence] = match &result.verdict {
@@ -147,14 +149,15 @@ impl Results {
         })
     }
 
-    /// The first evidence for a signature; none if it is not there, or if it is that of a node that did not come back.
+    /// Returns the first evidence that matches `signature`. Returns `None` if there is no match, which is always the
+    /// case for a recovery failure.
     pub fn evidence_of(&self, signature: &Signature) -> Option<&Evidence> {
         let is_match = |checker: &str, anomaly: &str| checker == signature.checker && anomaly == signature.anomaly;
         self.evidence().find(|(checker, evidence)| is_match(checker, &evidence.anomaly)).map(|(_, evidence)| evidence)
     }
 }
 
-/// Judges `recording`, the run of `case`.
+/// Checks the `recording` of a run of `case`, and returns the results.
 pub fn check_run(case: &Case, recording: &Recording) -> Results {
     let effects = measure_effects(case, recording);
     let mut verdicts = run_checkers(case, &recording.history, &recording.contents.annotations.errors);
@@ -193,11 +196,11 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
     if let Some(panicked) = recording.panicked.as_ref().filter(|_| fatal_error.is_none()) {
         verdicts.push(CheckerResult { checker: "no-panic".into(), verdict: early_end_verdict(panicked) });
     }
-    // What nodes promise one another holds under the faults that their system claims to live with.
+    // Invariants between nodes are only required to hold under faults that the system claims to tolerate.
     if !case.has_unclaimed_faults() {
         verdicts.extend(recording.contradictions.iter().map(invariants::report_violation));
     }
-    // What a panic ended left requests open, and is reported already.
+    // A panic leaves requests unanswered and has already been reported, so skip the availability check after a panic.
     let main_phase = availability::MainPhase::new(case, &recording.history);
     if recording.panicked.is_none() {
         let timeout_finding = || main_phase.finding().filter(|_| setup_error.is_none() && recording.stuck.is_empty());
@@ -216,7 +219,7 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
     let vacuous_reason = setup_error
         .clone()
         .or_else(|| find_vacuous_reason(&verdicts, if settings.requires_effective_fault { &effects } else { &[] }));
-    // Of a run without an answer no checker can know anything.
+    // A checker cannot decide anything about a misconfigured run, so its `Unknown` verdict is ignored.
     let is_ignored = |verdict: &Overall| setup_error.is_some() && *verdict == Overall::Unknown;
     let all = verdicts.iter().map(|result| overall_verdict(&result.verdict)).filter(|verdict| !is_ignored(verdict));
     let worst = all.max().unwrap_or(Overall::Valid);
@@ -242,7 +245,7 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
     }
 }
 
-/// The checkers' answers, none of them asked about a history that does not pass the lint.
+/// Runs the checkers on `history`. If the history is malformed, no checker runs and the only result is the lint error.
 pub fn run_checkers(case: &Case, history: &History, errors: &ErrorKinds) -> Vec<CheckerResult> {
     if let Some(finding) = lint::lint_native(history).errors.first() {
         let verdict = Verdict::Unknown(Cause::Undecided(format!("the history is malformed: {finding}")));
@@ -273,16 +276,17 @@ pub fn findings(case: &Case, recording: &Recording, results: &Results) -> Vec<Fi
     findings
 }
 
-/// The exit code of a harness that failed itself.
+/// The exit code for an internal failure of the harness.
 pub const EXIT_HARNESS_FAILURE: u8 = 70;
 
-/// The worst of several exit codes: the harness's own, then invalid, liveness, unknown or vacuous, valid.
+/// Returns the most severe exit code. From most to least severe: harness failure, invalid, liveness, unknown or
+/// vacuous, valid.
 pub fn worst_exit_code(codes: impl Iterator<Item = u8>) -> u8 {
     const SEVERITY_ORDER: [u8; 5] = [0, 2, 3, 1, EXIT_HARNESS_FAILURE];
     codes.max_by_key(|code| SEVERITY_ORDER.iter().position(|known| known == code)).unwrap_or(0)
 }
 
-/// What one verdict alone comes to.
+/// Maps a single checker's verdict to an overall verdict.
 pub fn overall_verdict(verdict: &Verdict) -> Overall {
     match verdict {
         Verdict::Valid { vacuous: None } => Overall::Valid,
@@ -292,7 +296,8 @@ pub fn overall_verdict(verdict: &Verdict) -> Overall {
     }
 }
 
-/// Why a run says nothing about a foreign server: it never did anything for a client, so that nobody knows whether it was set up right.
+/// Returns a reason if no request to an external server succeeded. Such a run proves nothing, because the server may be
+/// misconfigured.
 fn no_success_reason(case: &Case, recording: &Recording) -> Option<String> {
     let any_succeeded = recording.history.events.iter().any(|event| event.kind == Kind::Ok);
     let last_stuck = recording.stuck.last().filter(|_| case.settings().may_be_misconfigured && !any_succeeded)?;
@@ -304,7 +309,8 @@ fn no_success_reason(case: &Case, recording: &Recording) -> Option<String> {
     ))
 }
 
-/// A pass is empty if a checker had nothing to refute, or if faults were promised and none hit anything.
+/// Returns a reason if a pass would be vacuous: either a checker had nothing to check, or none of the planned faults
+/// had an effect.
 fn find_vacuous_reason(verdicts: &[CheckerResult], effects: &[Effect]) -> Option<String> {
     let checker_reason = verdicts.iter().find_map(|result| match &result.verdict {
         Verdict::Valid { vacuous: Some(reason) } => Some(format!("{}: {reason}", result.checker)),
@@ -316,7 +322,8 @@ fn find_vacuous_reason(verdicts: &[CheckerResult], effects: &[Effect]) -> Option
     })
 }
 
-/// A panic is a finding. A run that was cut off without one, because it did not come to its end, decides nothing.
+/// Returns the verdict for a run that ended early. A panic or an exceeded limit is a finding, and an aborted run is
+/// undecided.
 fn early_end_verdict(panicked: &Panicked) -> Verdict {
     if panicked.end == EarlyEnd::CutOff {
         return Verdict::Unknown(Cause::Undecided(format!("the run was aborted: {}", panicked.message)));

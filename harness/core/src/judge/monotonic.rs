@@ -1,4 +1,5 @@
-//! Numbers that never go down while a node's process lives, as Raft's term and commit index (Ongaro and Ousterhout 2014, figure 2).
+//! Checks counters that must never decrease during the lifetime of a node's process, such as Raft's term and commit
+//! index (Ongaro and Ousterhout 2014, figure 2).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,13 +8,13 @@ use netsplit_checker::{Evidence, Verdict};
 use super::CheckerResult;
 use crate::recording::{Reading, format_timestamp};
 
-/// The checker, as results name it.
+/// The name of this checker in the results.
 pub const CHECKER: &str = "monotonic-numbers";
 
-/// A number, and the reading that had it.
+/// A counter value, and the reading that it came from.
 type Sample<'r> = (i128, &'r Reading);
 
-/// The verdict on all numbers; `None` if nobody asked for any.
+/// Checks that no counter decreased. Returns `None` if there are no readings.
 pub(super) fn check_readings(readings: &[Reading]) -> Option<CheckerResult> {
     let names: BTreeSet<&str> = readings.iter().map(|reading| reading.name.as_str()).collect();
     let (mut violations, mut vacuous_reason) = (Vec::new(), None);
@@ -33,7 +34,7 @@ pub(super) fn check_readings(readings: &[Reading]) -> Option<CheckerResult> {
     (!names.is_empty()).then(|| CheckerResult { checker: CHECKER.into(), verdict })
 }
 
-/// Each two numbers that one process has answered, with no other between them.
+/// Returns each pair of consecutive values that were reported by the same process.
 fn consecutive_pairs<'r>(readings: &[&'r Reading]) -> Vec<[Sample<'r>; 2]> {
     let mut previous_by_process = BTreeMap::new();
     let pair = |&reading: &&'r Reading| {
@@ -64,7 +65,7 @@ mod tests {
     use super::*;
     use crate::judge::{Overall, overall_verdict};
 
-    /// Readings are `NAME:NODE:INCARNATION:ANSWER`.
+    /// Checks whitespace-separated readings of the form `NAME:NODE:INCARNATION:RESPONSE`.
     fn check(readings: &str) -> Option<Overall> {
         let reading = |text: &str| {
             let [name, node, incarnation, answer] = text.split(':').collect::<Vec<_>>()[..] else { panic!("{text}") };

@@ -1,4 +1,5 @@
-//! Findings that no history shows: text on the standard output, an answer that does not fit, a crash.
+//! Reports node errors that do not appear in the history, such as stray text on standard output, an invalid response or
+//! a crash.
 
 use netsplit_checker::{Evidence, Verdict};
 
@@ -7,22 +8,23 @@ use super::stack_trace::{LOG_DELAY, StackTrace, looks_like_error};
 use crate::recording::node_errors::CRASHED;
 use crate::recording::{Mistake, format_timestamp, log};
 
-/// The checker that finds them, as results name it.
+/// The checker name under which these errors appear in the results.
 const CHECKER: &str = "protocol";
 
-/// How many of the node's lines are shown.
+/// The number of log lines that are shown for the node.
 const LOG_TAIL_LINES: usize = 6;
 
 /// The number of lines that are shown before a stack trace.
 const CONTEXT_LINES: usize = 2;
 
-/// Without a recognized stack trace, an error message among this many last lines is taken as the reason for a crash.
+/// If no stack trace is recognized, this many trailing log lines are searched for an error message that explains the
+/// crash.
 const ERROR_SEARCH_LINES: usize = 80;
 
-/// The longest line that is shown, in characters.
+/// The maximum length of a displayed log line, in characters.
 const MAX_LINE_CHARS: usize = 300;
 
-/// The verdict on them; none if there are none. `run_log` is the log of the run.
+/// Returns an invalid verdict with one piece of evidence per kind of error, or `None` if `errors` is empty.
 pub(super) fn report(errors: &[&Mistake], run_log: &str) -> Option<CheckerResult> {
     let mut seen_kinds: Vec<&str> = Vec::new();
     let mut evidence = Vec::new();

@@ -1,6 +1,8 @@
-//! Runs of programs that show a mistake of the test, and so nothing of the programs: they are not judged.
+//! Detects runs of real programs in which the test is misconfigured. Such a run proves nothing about the programs, so
+//! its checker results are discarded.
 //!
-//! Each sign must hold of the whole run, and where no fault explains it: one read that shows what it should refutes it.
+//! A symptom counts only if it holds for the entire run and no fault explains it. A single correct read rules the
+//! symptom out.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -16,13 +18,13 @@ use crate::recording::error_kinds::ErrorKind;
 use crate::recording::{Recording, log};
 use crate::untrusted::sanitize;
 
-/// So many writes say more than chance, and more than a run has that was shrunk.
+/// The minimum number of writes needed to rule out a coincidence. It is also more than a shrunk run contains.
 const MIN_WRITES: usize = 10;
 
-/// Fewer do for a node that never exchanged a byte with another.
+/// The minimum number of writes for a node that never exchanged any data with another node.
 const MIN_WRITES_WITHOUT_PEER_TRAFFIC: usize = 3;
 
-/// Lines that say what is wrong have one of these.
+/// Keywords that identify a log line as an error message.
 const ERROR_KEYWORDS: &[&str] = &[
     "error",
     "fail",
@@ -38,7 +40,7 @@ const ERROR_KEYWORDS: &[&str] = &[
     "no such",
 ];
 
-/// Why the run is not judged; `has_violation` is whether a checker has found something.
+/// Returns the reason if the test appears to be misconfigured. `has_violation` is true if a checker found a violation.
 pub(super) fn find_misconfiguration(case: &Case, recording: &Recording, has_violation: bool) -> Option<String> {
     let operations = recording.history.operations().ok()?;
     let run = Run {
@@ -62,11 +64,12 @@ pub(super) fn oversized_response(case: &Case, recording: &Recording) -> Option<S
     Disturbances::from_run(case, recording).none_until(completion.time).then_some(reason)
 }
 
-/// The complaint that nodes logged most often, as the end of a reason; empty if there is none. It may be harmless.
+/// Returns a sentence about the most frequently logged error, to append to a reason. Returns an empty string if no
+/// error was logged. The error may be unrelated.
 pub(super) fn most_frequent_log_error(run_log: &str) -> String {
     let mut error_counts = BTreeMap::new();
     for line in log::lines(run_log) {
-        // Times and addresses differ from one line to the next.
+        // Remove digits, because timestamps and addresses differ between otherwise identical lines.
         let normalized = line.text.to_lowercase().replace(|c: char| c.is_ascii_digit(), "");
         if ERROR_KEYWORDS.iter().any(|word| normalized.contains(word)) {
             error_counts.entry(normalized).or_insert((0_usize, line)).0 += 1;
@@ -133,7 +136,8 @@ impl Run<'_> {
         })
     }
 
-    /// Reports nodes that only seem stuck because their responses cannot be interpreted, as was already the case before any fault.
+    /// Reports nodes that appear stuck only because their responses cannot be parsed. This applies only if parsing
+    /// already failed before the first fault.
     fn unreadable_final_reads(&self) -> Option<String> {
         let parse_failure = |read: &Access<'_>| self.parse_failure(read);
         let (reads, stuck) = (&self.accesses.reads, &self.recording.stuck);
@@ -148,7 +152,8 @@ impl Run<'_> {
         })
     }
 
-    /// A node that shares nothing with the others. One that has spoken with them and then stays behind is a finding.
+    /// Reports nodes that never joined the cluster. A node that communicated with its peers and then fell behind is a
+    /// real finding, and is not reported here.
     fn check_cluster_formed(&self) -> Option<String> {
         let cross_node_reads = self
             .accesses
@@ -156,11 +161,11 @@ impl Run<'_> {
             .filter(|(write, read)| write.value.is_some() && write.node() != read.node());
         let replicating_nodes: BTreeSet<&str> =
             cross_node_reads.flat_map(|(write, read)| [write.node(), read.node()]).collect();
-        // A count does not say whose increments it shows.
+        // A counter value does not identify which node's increments it includes.
         let nothing_replicated =
             replicating_nodes.is_empty() && self.accesses.writes.iter().all(|write| write.value.is_some());
         let nodes: BTreeSet<&str> = self.accesses.reads.iter().map(Access::node).collect();
-        // Clients may carry counts from node to node. Then silence between nodes says nothing.
+        // Clients may carry counter values between nodes. In that case, a lack of traffic between nodes proves nothing.
         let sees_remote_increments = |node: &str| {
             self.accesses.reads.iter().any(|read| read.node() == node && self.accesses.includes_remote_increments(read))
         };
@@ -172,7 +177,8 @@ impl Run<'_> {
             if !self.has_peer_traffic(node) {
                 return self.has_observable_writes(MIN_WRITES_WITHOUT_PEER_TRAFFIC, is_remote_write);
             }
-            // Where one node serves all clients, another does so only after a failover, and what that loses is a finding.
+            // If one node serves all clients, a second node takes over only after a failover. Data lost in a failover
+            // is a real finding, so count only reads before the first fault.
             let is_before_faults = |read: &Access<'_>| self.disturbances.none_until(read.operation.invocation.time);
             nothing_replicated
                 && self.has_observable_writes(MIN_WRITES, |write, read| {
@@ -190,7 +196,7 @@ impl Run<'_> {
         })
     }
 
-    /// Whether any byte passed between this node and another.
+    /// Returns whether `node` exchanged any data with another node.
     fn has_peer_traffic(&self, node: &str) -> bool {
         let record = &self.recording.record;
         record.messages.iter().filter(|entry| entry.what == MessageEvent::Deliver && entry.size_bytes > 0).any(
@@ -201,8 +207,8 @@ impl Run<'_> {
         )
     }
 
-    /// Whether enough writes were followed by a read that no fault kept from showing them, of the pairs that
-    /// `pair_filter` takes.
+    /// Returns whether at least `min_writes` successful writes were followed by a read that should have observed them,
+    /// because no fault interfered. Only write-read pairs that match `pair_filter` are considered.
     fn has_observable_writes(&self, min_writes: usize, pair_filter: impl Fn(&Access<'_>, &Access<'_>) -> bool) -> bool {
         let is_observable = |write: &&Access<'_>| {
             let (Outcome::Ok(_), Some(write_completion)) = (write.operation.outcome(), write.operation.completion)

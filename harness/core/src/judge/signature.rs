@@ -1,7 +1,7 @@
-//! The signature of a finding: which anomaly, seen by which checker, in which system.
+//! The signature of a finding: its system, checker and anomaly.
 //!
-//! Two runs with one signature most likely show one bug; shrinking keeps it, so that the explanation of a stale read
-//! does not end as the explanation of a timeout.
+//! Two runs with the same signature most likely expose the same bug. Shrinking preserves the signature, so that a stale
+//! read is not shrunk into an unrelated timeout.
 
 use std::fmt;
 
@@ -10,21 +10,21 @@ use serde::{Deserialize, Serialize};
 use crate::judge::Results;
 use crate::plan::Plan;
 
-/// The name under which nodes that do not come back are found; no checker's.
+/// The pseudo-checker name for nodes that failed to recover.
 const RECOVERY_CHECKER: &str = "recovery";
 
-/// What a finding is, whatever operations it was seen in.
+/// Identifies the type of a finding, independently of the operations involved.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Signature {
-    /// The system.
+    /// The name of the system.
     pub system: String,
-    /// The checker, or `recovery`.
+    /// The name of the checker, or `recovery` for a node that failed to recover.
     pub checker: String,
-    /// The field's name of what was seen, or `stuck`.
+    /// The standard name of the anomaly, or `stuck` for a node that failed to recover.
     pub anomaly: String,
 }
 
-/// `redis-stale-cache/linearizable/stale-read`
+/// Formats the signature as `SYSTEM/CHECKER/ANOMALY`, for example `redis-stale-cache/linearizable/stale-read`.
 impl fmt::Display for Signature {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/{}/{}", self.system, self.checker, self.anomaly)
@@ -32,7 +32,7 @@ impl fmt::Display for Signature {
 }
 
 impl Signature {
-    /// Every signature in the results of a run of `plan`, in the order of the evidence, each once.
+    /// Returns the distinct signatures in the results of a run of `plan`, in the order of the evidence.
     pub fn all(plan: &Plan, results: &Results) -> Vec<Signature> {
         let new_signature = |checker: &str, anomaly: &str| Signature {
             system: plan.system.clone(),

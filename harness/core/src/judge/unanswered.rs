@@ -1,4 +1,4 @@
-//! Where nothing fails, every request is answered: a finding without any model of what the answer must be.
+//! Checks that every request receives a response in a fault-free run. This check needs no consistency model.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::plan::case::Case;
 /// The name of this checker in results.
 pub(super) const CHECKER: &str = "every-request-answered";
 
-/// The finding that requests were left without an answer in a run in which nothing was to go wrong.
+/// Returns a finding if any request received no response in a run with no faults and fast links.
 ///
 /// Real programs may miss a few deadlines, so only [`availability`](super::availability) applies to them.
 pub(super) fn check_unanswered_requests(case: &Case, history: &History) -> Option<CheckerResult> {
@@ -75,7 +75,7 @@ mod tests {
     use crate::plan::case::Case;
     use crate::registry::Registry;
 
-    /// The link shortener on Redis, of which one node takes connections and never answers.
+    /// The Redis-backed link shortener, modified so that one node accepts connections but never responds.
     const UNRESPONSIVE: System = System {
         name: "deaf",
         start: |node| -> NodeFuture {

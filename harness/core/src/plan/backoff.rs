@@ -1,5 +1,7 @@
-//! When nodes can hear one another again. TCP sends what was lost after twice the time each time (RFC 6298), so a connection may stay silent
-//! after a cut for as long as the cut has lasted. A server that has not caught up by then has done nothing wrong.
+//! Computes when connections are guaranteed to work again after a partition.
+//!
+//! TCP doubles its retransmission timeout after every loss (RFC 6298), so a connection may stay silent after a
+//! partition for as long as the partition lasted. A server that has not caught up by then is not at fault.
 
 use std::time::Duration;
 
@@ -9,12 +11,13 @@ use netsplit_nemesis::{CutKind, Fault, Step};
 use super::Plan;
 use crate::deployment;
 
-/// Linux waits so long before it first tries again to open a connection, and never longer than so long.
+/// Linux's initial timeout for retrying a connection attempt. `MAX_RTO_MS` is the maximum timeout.
 const INITIAL_RTO_MS: u64 = 1000;
 const MAX_RTO_MS: u64 = 120_000;
 
 impl Plan {
-    /// When the final reads begin: the quiet period after every fault is healed, and every connection has noticed.
+    /// Returns the time at which the final reads start. The quiet period before them begins once all faults have healed
+    /// and every connection has retransmitted.
     #[doc(hidden)]
     pub fn settled_ms(&self) -> u64 {
         let needs_backoff = self.nodes.len() > 1
@@ -24,14 +27,15 @@ impl Plan {
         reconnected_ms.max(self.length_ms) + self.quiet_ms
     }
 
-    /// How long after the main phase a node has to answer the final reads. Of a later time a run says nothing.
+    /// Returns the time after the main phase within which a node must respond to the final reads. The run does not show
+    /// whether a node would recover later.
     #[doc(hidden)]
     pub fn recovery_window(&self) -> Duration {
         Duration::from_millis(self.settled_ms() + self.recovery_ms - self.length_ms)
     }
 }
 
-/// When the last packet that a fault took is sent again, at the latest.
+/// Returns an upper bound on the time at which the last packet dropped by a fault is retransmitted.
 fn last_retransmission_ms(schedule: &[Step], length_ms: u64) -> u64 {
     let drops_packets =
         |fault: &Fault| fault.partition_kind() == Some(CutKind::Drop) || fault.class() == FaultClass::PowerOff;
@@ -40,7 +44,8 @@ fn last_retransmission_ms(schedule: &[Step], length_ms: u64) -> u64 {
     steps.sort_by_key(|step| step.at_ms);
     let (mut outage_start_ms, mut latest_ms) = (0, 0);
     for step in steps {
-        // Else it may take the next try of a packet that an earlier one took.
+        // A fault that starts earlier may drop the retransmission of a packet that a previous fault dropped, so it
+        // continues the same outage.
         if step.at_ms > latest_ms {
             outage_start_ms = step.at_ms;
         }

@@ -1,5 +1,7 @@
-//! A case: a plan that can be run, with what its names mean. A plan is data, and may come from a file; whoever has a case
-//! knows that the plan's names are registered, that its sizes are bearable, and that its system serves its workload.
+//! Defines [`Case`], a validated plan whose names have been resolved.
+//!
+//! A plan is plain data and may come from a file. A case guarantees that the plan's names are registered, that its
+//! sizes are within the limits, and that its system supports its workload.
 
 use std::collections::BTreeSet;
 use std::ops::Deref;
@@ -24,16 +26,16 @@ use crate::plan::{BadConfig, Config, FORMAT, Plan};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
 
-/// A plan, and what its names mean. It reads like its plan.
+/// A validated plan with its system and workload resolved. It dereferences to the [`Plan`].
 #[derive(Clone)]
 pub struct Case {
-    /// The plan. Who changes it asks [`Case::with_plan`] for the case of the changed one.
+    /// The plan. To run a modified plan, validate it with [`Case::with_plan`].
     pub plan: Plan,
     /// The system under test.
     pub system: &'static System,
-    /// What its clients do.
+    /// The workload that the clients run.
     pub workload: &'static Workload,
-    /// Where the names were looked up.
+    /// The registry in which the names were resolved.
     pub registry: Registry,
 }
 
@@ -45,7 +47,7 @@ impl Deref for Case {
     }
 }
 
-/// What a case is, but for what is code.
+/// Prints only the plan, because the other fields contain code.
 impl std::fmt::Debug for Case {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         self.plan.fmt(f)
@@ -57,7 +59,7 @@ fn to_millis(duration: Duration) -> u64 {
 }
 
 impl Case {
-    /// The case of `seed`.
+    /// Generates the case for `seed`.
     pub fn generate(seed: u64, config: &Config, registry: &Registry) -> Result<Case, BadConfig> {
         let length_ms = to_millis(config.time_limit);
         check_range("the number of nodes", config.nodes as u64, 1, MAX_NODES)?;
@@ -137,7 +139,7 @@ impl Case {
         Case::from_plan(plan, registry)
     }
 
-    /// The case of a plan from anywhere; an `Err` if it can't be run, or is larger than a run may be.
+    /// Validates a plan from any source. Fails if the plan cannot be run or exceeds the limits.
     pub fn from_plan(plan: Plan, registry: &Registry) -> Result<Case, BadConfig> {
         if let Some(reason) = deployment::for_cluster(plan.cluster.as_ref()).flaw() {
             return Err(BadConfig::Inconsistent(reason));
@@ -156,7 +158,7 @@ impl Case {
         Ok(Case { plan, system, workload, registry: registry.clone() })
     }
 
-    /// What runs on its nodes.
+    /// Returns the deployment that runs on the nodes.
     #[doc(hidden)]
     pub fn deployment(&self) -> Box<dyn Deployment + '_> {
         deployment::for_cluster(self.plan.cluster.as_ref())
@@ -185,37 +187,37 @@ impl Case {
         self.plan.cluster.as_ref()?.variant(name)
     }
 
-    /// A client for its workload; each of its calls has the plan's deadline.
+    /// Creates a client for the workload. Each request uses the plan's timeout.
     #[doc(hidden)]
     pub fn client(&self, net: Net) -> Box<dyn Client> {
         self.deployment().client(self.workload, &self.nodes, self.format, net, Duration::from_millis(self.deadline_ms))
     }
 
-    /// The checkers that judge its history, for what was promised.
+    /// Returns the checkers that test the history against the given guarantee.
     #[doc(hidden)]
     pub fn checkers(&self, guarantee: ConsistencyGuarantee, errors: &ErrorKinds) -> Vec<Box<dyn Checker>> {
         self.deployment().checkers(self.workload, guarantee, errors)
     }
 
-    /// The case of another plan, with names from the same registry.
+    /// Validates another plan against the same registry.
     pub fn with_plan(&self, plan: Plan) -> Result<Case, BadConfig> {
         Case::from_plan(plan, &self.registry)
     }
 
-    /// Whether a variant of its system has this name, and can be run.
+    /// Returns whether `name` is a runnable variant of the system.
     #[doc(hidden)]
     pub fn has_variant(&self, name: &str) -> bool {
         self.registry.system(name).is_ok() || self.variant_config(name).is_some()
     }
 
-    /// The same operations and faults on that variant.
+    /// Returns a case with the same operations and faults that runs on the variant `name`.
     #[doc(hidden)]
     pub fn on_variant(&self, name: &str) -> Result<Case, BadConfig> {
         self.with_plan(Plan { system: name.to_owned(), cluster: self.variant_config(name), ..self.plan.clone() })
     }
 
-    /// Its fault families: those of the nemeses that it was drawn for, whether they drew a fault or not, and of its
-    /// faults and disks.
+    /// Returns the fault families of the run. These include the families of the requested nemeses, even if they
+    /// generated no fault, and those of the scheduled faults and slow disks.
     pub fn families(&self) -> Vec<&str> {
         let requested = self.registry.nemeses_named(&self.nemesis).unwrap_or_default();
         let swarm = self.swarm.iter().filter_map(|member| self.registry.nemesis(&member.nemesis).ok());
@@ -224,7 +226,8 @@ impl Case {
         requested_families.chain(self.present_families()).collect::<BTreeSet<_>>().into_iter().collect()
     }
 
-    /// The families of its faults and disks: fewer than it was drawn for, once it is shrunk.
+    /// Returns the families of the faults and slow disks that the plan contains. After shrinking, these may be fewer
+    /// than were requested.
     #[doc(hidden)]
     pub fn present_families(&self) -> Vec<&str> {
         let crash_family = (!self.dead.is_empty()).then_some("crash");
@@ -238,17 +241,18 @@ impl Case {
             .collect()
     }
 
-    /// The claim that the run is held to: the one that covers its fault families, else the system's strongest.
+    /// Returns the claim that the run is checked against: the claim that covers its fault families, or otherwise the
+    /// system's strongest claim.
     pub fn applicable_claim(&self) -> &'static Claim {
         self.system.claim_under(&self.families()).unwrap_or(&self.system.claims[0])
     }
 
-    /// Whether the run's faults are beyond what the system says that it tolerates.
+    /// Returns whether the run has faults that the system does not claim to tolerate.
     pub fn has_unclaimed_faults(&self) -> bool {
         self.system.claim_under(&self.families()).is_none()
     }
 
-    /// The fault families of the run that the system's claims, taken one by one, do not cover all of.
+    /// Returns the run's fault families that the best-matching claim does not cover.
     pub fn unclaimed_families(&self) -> Vec<&str> {
         let families = self.families();
         let uncovered_by = |claim: &Claim| -> Vec<&str> {
@@ -257,12 +261,12 @@ impl Case {
         self.system.claims.iter().map(uncovered_by).min_by_key(Vec::len).unwrap_or(families.clone())
     }
 
-    /// How long a sync takes on the disk of this host.
+    /// Returns the fsync latency of the disk on `host`.
     pub(crate) fn sync_latency(&self, host: &str) -> Duration {
         self.syncs_ms.get(host).map_or(DEFAULT_SYNC_LATENCY, |ms| Duration::from_millis(*ms))
     }
 
-    /// Which disks are slower than the others, in words; `None` if none is.
+    /// Describes the disks that are slower than the default, or returns `None` if there are none.
     #[doc(hidden)]
     pub fn describe_slow_disks(&self) -> Option<String> {
         let disks: Vec<String> = self.syncs_ms.iter().map(|(node, ms)| format!("{ms} ms on {node}")).collect();
@@ -275,12 +279,12 @@ impl Case {
         (!disks.is_empty()).then(|| format!("fsync takes {}{others_suffix}", disks.join(", ")))
     }
 
-    /// Whether every run of it is another one: its programs run in real time.
+    /// Returns whether runs of this case are nondeterministic because its programs run in real time.
     pub fn is_nondeterministic(&self) -> bool {
         self.settings().no_replay_reason.is_some()
     }
 
-    /// The hosts that faults can aim at.
+    /// Returns the hosts that faults can target.
     pub fn cluster(&self) -> Cluster {
         cluster(self.system, &self.nodes)
     }

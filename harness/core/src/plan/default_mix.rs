@@ -1,10 +1,10 @@
-//! What a run does whose command says only the system: another workload for every seed, under faults that the system says
-//! that it tolerates.
+//! Chooses the workload and the faults for each seed when a command names only the system. All chosen faults are ones
+//! that the system claims to tolerate.
 //!
-//! A bug shows under one workload and not under another, and under one kind of faults and not under another, so that a range of
-//! seeds goes round all workloads, each time with other faults: those that everybody expects, slow disks or leaders that fall one
-//! after another, power that fails for most at once, cuts in the middle of writes and of messages, messages that are late, none at all,
-//! and from then on another mix for every seed.
+//! A bug often appears only with a specific workload and a specific kind of fault. Consecutive seeds therefore rotate
+//! through all workloads, and each *visit* to a workload uses different faults: partitions and crashes, slow disks or
+//! repeated leader failures, power loss on most nodes at once, partitions in the middle of writes and messages, delayed
+//! messages, or no faults. Later visits also use a random mix for each seed.
 
 use netsplit_nemesis::crash::{CRASH, FAST_RESTART, STAGGERED_RESTART};
 use netsplit_nemesis::depose::DEPOSE;
@@ -30,8 +30,8 @@ use netsplit_workloads::{Workload, set_rmw};
 use crate::plan::Config;
 use crate::registry::Registry;
 
-/// The name of the workload, and the names of the nemeses joined by commas, for `seed`: those that are `overrides`,
-/// else those whose turn it is.
+/// Returns the workload name and the comma-separated nemesis names for `seed`. The values in `overrides` override the
+/// rotation.
 pub fn choose(
     registry: &Registry,
     system: &System,
@@ -41,7 +41,7 @@ pub fn choose(
     let rotation = workload_rotation(registry, system);
     let rotation_len = rotation.len().max(1) as u64;
     let slot = usize::try_from(seed % rotation_len).expect("there are few workloads");
-    // What no workload serves is reported when the plan is drawn.
+    // If the system supports no workload, the error is reported when the plan is generated.
     let workload_name =
         rotation.get(slot).map_or_else(|| Config::default().workload, |workload| workload.name.to_owned());
     let count_slots =
@@ -65,7 +65,7 @@ pub fn choose(
     (overrides.0.map_or(workload_name, str::to_owned), overrides.1.map_or_else(default_nemeses, str::to_owned))
 }
 
-/// Every other seed runs the threads of real programs in other orders, whatever else happens.
+/// Adds the `interleave` nemesis on odd seeds, so that every other run of real programs varies the thread order.
 fn with_interleaving(system: &System, seed: u64, nemeses: String) -> String {
     let has_threads = system.claim_under(INTERLEAVE.families).is_some();
     match nemeses.as_str() {
@@ -80,7 +80,8 @@ pub use crate::compat::in_plan_default_mix::*;
 #[doc(hidden)]
 pub use choose as suited;
 
-/// The workload that does the same among other things, if it is its visit, and the system serves it.
+/// Returns the extended version of the workload `name` if it is due on this visit and the system supports it. Otherwise
+/// returns `name`.
 fn substitute_extended_workload(registry: &Registry, system: &System, name: &str, visits: u64) -> String {
     let is_due = |(base, mixed, visit): &&(Workload, Workload, u64)| {
         base.name == name && visits % 3 == *visit && registry.check_supported(mixed, system).is_ok()
@@ -88,10 +89,12 @@ fn substitute_extended_workload(registry: &Registry, system: &System, name: &str
     EXTENDED_WORKLOADS.iter().find(is_due).map_or(name, |(_, mixed, _)| mixed.name).to_owned()
 }
 
-/// Workloads, what does the same among other things, and on which of three visits that comes.
+/// Each entry lists a base workload, its extended version with additional operations, and the visit (modulo 3) on which
+/// the extended version runs.
 const EXTENDED_WORKLOADS: [(Workload, Workload, u64); 2] = [(COUNTER, COUNTER_RETARGET, 2), (LOCK, LOCK_DELETE, 1)];
 
-/// The workloads, in turns. Where a system is for transactions, every other turn is one of theirs.
+/// Returns the order in which workloads rotate. For a transactional system, every other entry is a transaction
+/// workload.
 fn workload_rotation(registry: &Registry, system: &System) -> Vec<&'static Workload> {
     let workloads = workloads(registry, system);
     if !system.claims.iter().any(|claim| claim.level == Level::Serializable) {
@@ -105,11 +108,12 @@ fn workload_rotation(registry: &Registry, system: &System) -> Vec<&'static Workl
     transactional.iter().copied().cycle().zip(others).flat_map(|(txn_workload, other)| [txn_workload, other]).collect()
 }
 
-/// What has no turn of its own: [`set_rmw`] judges an application on top of a store, and the others take that of a workload of which
-/// they do less, because they do other things, too.
+/// The workloads that have no slot in the rotation. [`set_rmw`] tests an application on top of a store. The other two
+/// are extended workloads, which share the slot of their base workload because they perform fewer of its operations.
 const EXCLUDED_FROM_ROTATION: [&str; 3] = [set_rmw::SET_RMW.name, COUNTER_RETARGET.name, LOCK_DELETE.name];
 
-/// The workloads that are run in turn: all that a system serves and a right one passes, each with enough of what it looks for.
+/// Returns the workloads in the rotation: those that the system supports, that a correct implementation passes, and
+/// that exercise their target behavior often enough.
 pub fn workloads(registry: &Registry, system: &System) -> Vec<&'static Workload> {
     let is_included = |workload: &&&Workload| {
         registry.check_supported(workload, system).is_ok() && !EXCLUDED_FROM_ROTATION.contains(&workload.name)
@@ -117,20 +121,30 @@ pub fn workloads(registry: &Registry, system: &System) -> Vec<&'static Workload>
     registry.workloads().iter().filter(is_included).copied().collect()
 }
 
-/// The faults of a workload's first visits: what everybody expects to hold, slow disks alone, which show who does not wait for them,
-/// what finds who gives a promise too early, what leaves a write in the hands of a few, and what finds who believes that no time has
-/// passed. Their number is odd, so that each meets both kinds of disks.
+/// The faults for the first visits to a workload, in order:
+///
+/// - Partitions and crashes, which most systems are expected to tolerate.
+/// - Slow disks, which expose nodes that do not wait for a sync.
+/// - Blackouts, which expose premature acknowledgments.
+/// - Faults in the middle of a write, which leave the write on only a few nodes.
+/// - Power loss and pauses, which expose nodes that assume no time has passed.
+///
+/// The number of entries is odd, so that each entry runs with both fast and slow disks.
 const INITIAL_FAULTS: &[&[Nemesis]] =
     &[&[PARTITION, CRASH], &[UNEVEN_DISKS, SKEW], &[BLACKOUT], &[MID_WRITE], &[POWER_LOSS, PAUSE]];
 
-/// The same where a node leads: many leaders in place of slow disks, and what is wrong with elections shows under two of them, which
-/// come twice.
+/// The faults for the first visits in a system with a leader. Repeated leader changes replace the slow disks. `DEPOSE`
+/// and `BLACKOUT` appear twice because they expose election bugs.
 const INITIAL_LEADER_FAULTS: &[&[Nemesis]] =
     &[&[PARTITION, CRASH], &[DEPOSE], &[BLACKOUT], &[MID_WRITE], &[DEPOSE, SKEW], &[POWER_LOSS, PAUSE], &[BLACKOUT]];
 
-/// The faults of later visits: what comes between two steps of a protocol, also where no client writes again what was left undone;
-/// messages of which the receiver thinks that they are over; disks that take back what they were to keep; processes that are back before
-/// anybody misses them; and none, where every request is answered.
+/// The targeted faults for later visits:
+///
+/// - Faults between two protocol steps, including during lulls in which no client overwrites an unfinished write.
+/// - Messages that arrive after the receiver has stopped expecting them.
+/// - Disks that lose data after a failed sync.
+/// - Processes that restart before their failure is detected.
+/// - No faults, in which case every request must receive a response.
 const TARGETED_FAULTS: &[&[Nemesis]] = &[
     &[MID_MESSAGE, LULL],
     &[LATE, FAST_RESTART, LULL],
@@ -140,7 +154,7 @@ const TARGETED_FAULTS: &[&[Nemesis]] = &[
     &[NONE],
 ];
 
-/// The faults where a system keeps its best promise while nodes stop, and not while they are cut off.
+/// The faults for a system whose strongest guarantee holds under crashes but not under partitions.
 const CRASH_ONLY_FAULTS: &[&[Nemesis]] = &[
     &[CRASH],
     &[MID_MESSAGE_CRASH],
@@ -152,8 +166,8 @@ const CRASH_ONLY_FAULTS: &[&[Nemesis]] = &[
     &[SWARM],
 ];
 
-/// The faults of real servers, visit by visit. A run takes seconds, so what breaks most of them comes first. Their number is odd, so that
-/// each meets both orders of threads.
+/// The faults for real servers, one entry per visit. Each run takes seconds, so the faults that break the most servers
+/// come first. The number of entries is odd, so that each entry runs with and without `interleave`.
 const SERVER_FAULTS: &[&[Nemesis]] = &[
     &[PARTITION, CRASH],
     &[POWER_LOSS],
@@ -172,8 +186,9 @@ const SERVER_FAULTS: &[&[Nemesis]] = &[
     &[FAILED_SYNC, POWER_LOSS, PAUSE],
 ];
 
-/// What goes wrong between transactions takes thousands of commits, and under faults a server makes few: the second and third of every
-/// four visits have none.
+/// Returns the nemeses for a real server. Transaction anomalies can take thousands of commits to appear, and a server
+/// commits little under faults. A transactional server therefore runs without faults on the second and third of every
+/// four visits.
 fn server_nemeses(system: &System, visits: u64) -> String {
     let visits = match (system.offers.contains(&Offer::Transactions), visits % 4) {
         (true, 1 | 2) => return NONE.name.to_owned(),
@@ -184,22 +199,24 @@ fn server_nemeses(system: &System, visits: u64) -> String {
     join_tolerated(system, SERVER_FAULTS[index].iter())
 }
 
-/// Where the faults of a visit come from.
+/// The table that supplies the faults for a visit.
 #[derive(Clone, Copy)]
 enum FaultSource {
-    /// [`INITIAL_FAULTS`], or [`INITIAL_LEADER_FAULTS`].
+    /// Uses [`INITIAL_FAULTS`] or [`INITIAL_LEADER_FAULTS`].
     Initial,
-    /// [`TARGETED_FAULTS`].
+    /// Uses [`TARGETED_FAULTS`].
     Targeted,
-    /// A mix of all that the system tolerates.
+    /// Uses a random mix of all faults that the system tolerates.
     Mix,
 }
 
-/// Where a system serves few workloads, each has all of the first faults, and then these, over and over.
+/// The fault sources for a system with few workloads. Each workload first runs all the initial faults, and then repeats
+/// this cycle.
 const SOURCES_FOR_FEW_WORKLOADS: [FaultSource; 4] =
     [FaultSource::Mix, FaultSource::Targeted, FaultSource::Initial, FaultSource::Targeted];
 
-/// Where it serves many, a range of seeds visits each only a few times: six visits at first, and the six after them, over and over.
+/// The fault sources for a system with many workloads, where a range of seeds visits each workload only a few times.
+/// The first row applies to the early visits, and the second row then repeats.
 const SOURCES_FOR_MANY_WORKLOADS: [[FaultSource; 6]; 2] = [
     [
         FaultSource::Initial,
@@ -219,19 +236,21 @@ const SOURCES_FOR_MANY_WORKLOADS: [[FaultSource; 6]; 2] = [
     ],
 ];
 
-/// Under what a campaign runs every workload of a system, if nothing is said: each seed's mix of what the system tolerates, and
-/// what no mix has.
+/// Returns the default nemeses under which a campaign runs each workload of `system`: a swarm of the tolerated faults,
+/// plus the faults that swarms never select.
 pub fn campaign_nemeses(system: &System) -> Vec<String> {
     let standalone: &[&str] =
         if system.leads { &["depose", "blackout,busy-disks"] } else { &["partition,uneven-disks"] };
     [SWARM.name].iter().chain(standalone).map(|names| (*names).to_owned()).collect()
 }
 
-/// The faults of the visit after so many, as far as the system claims to live with them.
+/// Returns the nemeses for a workload that has been visited `visits` times, limited to the faults that the system
+/// claims to tolerate.
 ///
-/// Neighbouring workloads begin with different ones: where there are many, a short range of seeds visits each only once. On every
-/// other visit disks are of different speeds, which shows who does not wait for one; where all are fast more gets done. Where one
-/// leads, disks are a little slower when power fails, and else fast: a leader that waits for its disk is late with its heartbeats.
+/// Adjacent workloads start with different faults, because a short range of seeds may visit each workload only once.
+/// Every other visit uses uneven disk speeds, which exposes nodes that do not wait for a sync. The remaining visits use
+/// fast disks and complete more operations. A system with a leader gets slightly slower disks only together with power
+/// loss, because a leader that waits for its disk sends late heartbeats.
 fn nemeses_for_visit(system: &System, visits: u64, slot: usize, has_many_workloads: bool) -> String {
     let visits = usize::try_from(visits).unwrap_or(usize::MAX / 2);
     if let Some(index) = crash_only_index(system, visits, slot) {
@@ -263,12 +282,12 @@ fn nemeses_for_visit(system: &System, visits: u64, slot: usize, has_many_workloa
     } else {
         ((visits + slot) % 2 == 1 && !has_slow).then_some(&UNEVEN_DISKS)
     };
-    // Nodes that talk to Redis alone have no messages between them that could be late.
+    // Nodes that communicate only with Redis exchange no messages that could be delayed, so pause the nodes instead.
     let pauses = (system.redis.is_some() && has_family(faults, "reordering")).then_some(&PAUSE);
     join_tolerated(system, faults.iter().chain(pauses).chain(disks))
 }
 
-/// Their names, without those that the system does not claim to live with; where none is left, a mix of what it lives with.
+/// Joins the names of the nemeses that the system claims to tolerate. Falls back to a swarm if none remain.
 fn join_tolerated<'n>(system: &System, candidates: impl Iterator<Item = &'n Nemesis>) -> String {
     let mut tolerated: Vec<&Nemesis> = Vec::new();
     for nemesis in candidates {
@@ -282,14 +301,14 @@ fn join_tolerated<'n>(system: &System, candidates: impl Iterator<Item = &'n Neme
     tolerated.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join(",")
 }
 
-/// Whether it says what it promises under all of them at once.
+/// Returns whether a single claim of the system covers all of `nemeses`.
 fn tolerates_all<'n>(system: &System, nemeses: impl Iterator<Item = &'n Nemesis>) -> bool {
     let families: Vec<&str> = nemeses.flat_map(|nemesis| nemesis.families.iter().copied()).collect();
     system.claim_under(&families).is_some()
 }
 
-/// Which of [`CRASH_ONLY_FAULTS`] it is, if it is one: always where a system promises nothing under cuts, and on two of
-/// three visits where it promises less under them.
+/// Returns an index into [`CRASH_ONLY_FAULTS`] if this visit uses crash-only faults. That applies to every visit if the
+/// system guarantees nothing under partitions, and to two of every three visits if it guarantees less under partitions.
 fn crash_only_index(system: &System, visits: usize, slot: usize) -> Option<usize> {
     let claim_for = |nemesis: &Nemesis| system.claim_under(nemesis.families);
     let crash_claim = claim_for(&CRASH)?;

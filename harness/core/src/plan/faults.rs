@@ -1,4 +1,5 @@
-//! The faults of a plan: drawn by the nemeses that were asked for, or by a swarm of those that the system tolerates.
+//! Generates the faults of a plan, either from the requested nemeses or from a swarm of the nemeses that the system
+//! tolerates.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,20 +19,20 @@ use crate::deployment::Server;
 use crate::plan::Config;
 use crate::registry::{Registry, Unknown};
 
-/// What is drawn for a plan.
+/// The faults generated for a plan.
 pub(crate) struct Faults {
-    /// The members of its swarm, if it has one.
+    /// The nemeses selected for the swarm. Empty if the plan has no swarm.
     pub(crate) swarm: Vec<Member>,
-    /// The faults, in milliseconds since the beginning of the main phase.
+    /// The fault schedule, with times relative to the start of the main phase.
     pub(crate) schedule: Schedule,
-    /// The nodes that never come back.
+    /// The nodes that crash and never restart.
     pub(crate) dead: Vec<String>,
-    /// How long a sync takes on nodes whose disks are slower than usual, in milliseconds.
+    /// The fsync latency of each node whose disk is slower than the default, in milliseconds.
     pub(crate) syncs_ms: BTreeMap<String, u64>,
 }
 
 impl Faults {
-    /// The faults of `seed`.
+    /// Generates the faults for `seed`.
     pub(crate) fn generate(
         seed: u64,
         config: &Config,
@@ -61,7 +62,8 @@ impl Faults {
     }
 }
 
-/// Inside what the system tolerates: the families of one of its claims. Beyond it: all families.
+/// Selects the nemeses of a swarm from the families of one of the system's claims, or from all families if
+/// `include_unclaimed` is set.
 fn generate_swarm(seed: u64, system: &System, include_unclaimed: bool, registry: &Registry) -> Vec<Member> {
     let mut rng = labeled_rng(seed, SWARM.name);
     let allowed: BTreeSet<&str> = if include_unclaimed {
@@ -79,17 +81,19 @@ fn generate_swarm(seed: u64, system: &System, include_unclaimed: bool, registry:
     members
 }
 
-/// What nobody sees of TCP, over which nodes speak to Redis: a run under these alone could show nothing.
+/// The nemeses whose effects TCP hides. Nodes talk to Redis over TCP, so a run with only these nemeses would test
+/// nothing.
 const HIDDEN_BY_TCP: [Nemesis; 2] = [DUPLICATION, REORDERING];
 
-/// All nodes but a random least majority.
+/// Selects random nodes to kill permanently, leaving the smallest possible majority alive.
 fn choose_dead_nodes(seed: u64, cluster: &Cluster) -> Vec<String> {
     let node_count = cluster.nodes.len();
     sample_hosts(&mut labeled_rng(seed, "core"), &cluster.nodes, node_count - (node_count / 2 + 1))
 }
 
-/// Every nemesis draws from its own stream, so that adding one leaves the others' faults as they are. With `timeouts` they last
-/// as long as real servers need.
+/// Generates the combined schedule of `nemeses`. Each nemesis uses its own RNG stream, so adding a nemesis does not
+/// change the faults of the others. If `timeouts` is given, fault durations are adapted to the timeouts of real
+/// servers.
 pub(crate) fn generate_schedule(
     seed: u64,
     nemeses: &[(&Nemesis, u32)],
@@ -102,7 +106,7 @@ pub(crate) fn generate_schedule(
         .flat_map(|(nemesis, calm_permille)| {
             let phase = Phase { length, calm_permille: *calm_permille };
             let rng = &mut labeled_rng(seed, nemesis.name);
-            // Of a server that can't be asked who leads, it is the node that last acknowledged a write.
+            // If a server cannot report its leader, the node that last acknowledged a write counts as the leader.
             let leads = cluster.leads || timeouts.is_some() && cluster.nodes.len() > 1 && nemesis.name == LEADER.name;
             let steps = (nemesis.schedule)(rng, &Cluster { leads, ..cluster.clone() }, phase);
             match timeouts {

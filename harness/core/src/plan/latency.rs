@@ -1,4 +1,4 @@
-//! How long messages take where no fault makes them late.
+//! The base latency of network links, without any fault.
 
 use std::fmt;
 use std::str::FromStr;
@@ -12,16 +12,17 @@ use serde::{Deserialize, Serialize};
 use super::Latency;
 use crate::deployment::DEFAULT_TICK_MS;
 
-/// Beyond it, no answer comes within the deadline of an operation that asks several nodes.
+/// The maximum link latency. With a higher latency, an operation that contacts several nodes could not finish within
+/// its timeout.
 const MAX_LATENCY_MS: u64 = 250;
 
-/// The least and the most that a link takes one way; what each takes is drawn between them.
+/// A range of one-way latencies. Each link gets a random latency from this range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct LinkLatency {
-    /// In milliseconds: a multiple of the tick.
+    /// The minimum latency in milliseconds. It is a multiple of the tick length.
     pub least_ms: u64,
-    /// Likewise.
+    /// The maximum latency in milliseconds. It is a multiple of the tick length.
     pub most_ms: u64,
 }
 
@@ -32,13 +33,13 @@ impl Default for LinkLatency {
 }
 
 impl LinkLatency {
-    /// Whether nobody chose another one.
+    /// Returns whether this is the default range.
     #[doc(hidden)]
     pub fn is_default(&self) -> bool {
         *self == LinkLatency::default()
     }
 
-    /// The latency of every link between these hosts and the clients.
+    /// Generates a latency for every link between the cluster's hosts, including the client host.
     #[doc(hidden)]
     pub fn generate(self, seed: u64, cluster: &Cluster) -> Vec<Latency> {
         let mut rng = labeled_rng(seed, "latencies");
@@ -50,7 +51,7 @@ impl LinkLatency {
     }
 }
 
-/// `20ms`, or `5ms..15ms`.
+/// Formats the range as `5ms..15ms`, or as `20ms` if both ends are equal.
 impl fmt::Display for LinkLatency {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let LinkLatency { least_ms, most_ms } = self;

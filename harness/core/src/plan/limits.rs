@@ -1,12 +1,12 @@
-//! What a plan may ask for at most. A plan may be untrusted: it is data, and nothing starts before its sizes, times and
-//! names are known to be bearable.
+//! Resource limits for plans. A plan may be untrusted, so its sizes, times and names are validated before anything
+//! runs.
 
 use netsplit_nemesis::Step;
 use serde_json::Value;
 
 use crate::plan::{BadConfig, Plan};
 
-/// Five times what the largest comparison needs.
+/// The maximum number of nodes, which is five times the size of the largest comparison.
 pub(crate) const MAX_NODES: u64 = crate::cluster::MAX_NODES;
 pub(crate) const MAX_CLIENTS: u64 = 10_000;
 pub(crate) const MAX_LENGTH_MS: u64 = 24 * 60 * 60 * 1000;
@@ -16,15 +16,15 @@ pub(crate) const MAX_STEPS: u64 = 4 * MAX_OPERATIONS;
 const MAX_FAULTS: u64 = 10_000;
 const MAX_FAULT_ACTIVATIONS: u64 = 1_000_000;
 const MAX_WAIT_MS: u64 = 60 * 60 * 1000;
-/// A run's cost is hosts × ticks: this many take some ten minutes.
+/// The maximum cost of a run, measured in hosts × ticks. A run of this size takes about ten minutes.
 const MAX_HOST_TICKS: u64 = 250_000_000;
 const MAX_NAME_BYTES: u64 = 256;
-/// Room for a transaction as one argument.
+/// The maximum size of an operation's argument. It is large enough to hold a whole transaction.
 const MAX_ARGUMENT_BYTES: u64 = 64 << 10;
-/// How often a fault may name each host.
+/// The number of times that a fault may mention each host, in addition to once per link.
 const MAX_MENTIONS_PER_HOST: u64 = 4;
 
-/// An `Err` names what is too small or too large.
+/// Checks that `value` is in the given inclusive range. The error names the quantity that is out of range.
 pub(crate) fn check_range(label: &'static str, value: u64, min: u64, max: u64) -> Result<(), BadConfig> {
     if (min..=max).contains(&value) {
         Ok(())
@@ -33,7 +33,7 @@ pub(crate) fn check_range(label: &'static str, value: u64, min: u64, max: u64) -
     }
 }
 
-/// Checks every size and time of `plan`, and the length of every text in it.
+/// Checks all sizes, times and string lengths in `plan` against the limits.
 pub(crate) fn check(plan: &Plan) -> Result<(), BadConfig> {
     check_range("the number of nodes", count(&plan.nodes), 1, MAX_NODES)?;
     check_range("the number of clients", count(&plan.scripts), 1, MAX_CLIENTS)?;
@@ -64,7 +64,7 @@ fn check_operations(plan: &Plan) -> Result<(), BadConfig> {
     let final_ops = final_ops_per_node.saturating_mul(count(&plan.finale_nodes));
     let total_ops = script_ops.saturating_add(final_ops).saturating_add(count(&plan.setup));
     check_range("the number of operations", total_ops, 0, MAX_OPERATIONS)?;
-    // A client sleeps until its next operation is due, even one that the main phase does not reach.
+    // A client sleeps until its next operation is due, even if that time is after the main phase.
     let latest_ms = plan.length_ms + plan.recovery_ms;
     for planned in plan.scripts.iter().flatten() {
         check_range("the time of an operation in milliseconds", planned.at_ms, 0, latest_ms)?;
@@ -79,16 +79,17 @@ fn check_operations(plan: &Plan) -> Result<(), BadConfig> {
     Ok(())
 }
 
-/// As the plan's file has it; a text without its quotes.
+/// Returns the size of the argument as JSON. The quotes around a string are not counted.
 fn size_bytes(argument: &Value) -> u64 {
     argument.as_str().map_or_else(|| argument.to_string().len(), str::len) as u64
 }
 
-/// What a fault does to pairs of hosts grows with how often it names them.
+/// Checks the time and size of a fault. The cost of applying a fault to host pairs grows with the number of host names
+/// in it.
 fn check_fault(step: &Step, host_count: u64) -> Result<(), BadConfig> {
     check_range("the time of a fault in milliseconds", step.at_ms, 0, MAX_LENGTH_MS)?;
     let data = serde_json::to_value(&step.fault).expect("a fault serializes");
-    // A cut of links may name every pair.
+    // A partition of individual links may list every pair of hosts.
     check_range(
         "the number of names in a fault",
         count_leaves(&data),

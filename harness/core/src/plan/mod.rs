@@ -1,4 +1,5 @@
-//! Plans: everything that a run depends on, as plain data. A [`crate::plan::case::Case`] draws one from a seed and runs it.
+//! Defines the plan, which is plain data that fully determines a run. [`crate::plan::case::Case`] generates a plan from
+//! a seed and validates it.
 
 mod backoff;
 pub mod case;
@@ -26,15 +27,16 @@ pub use latency::LinkLatency;
 /// The format version of plans for simulated systems. Plans for real programs have format 5, or this format in older capsules.
 pub const FORMAT: u32 = 4;
 
-/// The nemesis of a plan whose schedule was not drawn but given: its fault families are those of the faults themselves.
+/// The nemesis name of a plan with a hand-written schedule. The fault families of such a plan are derived from its
+/// faults.
 pub const MANUAL_NEMESIS: &str = "schedule";
 
 pub use netsplit_nemesis::CLIENTS;
 
-/// How long a host's disk takes to sync where its plan does not say otherwise.
+/// The fsync latency of a host's disk, unless the plan overrides it.
 pub(crate) const DEFAULT_SYNC_LATENCY: Duration = Duration::from_millis(6);
 
-/// Which Redis a run uses.
+/// The Redis implementation that a run uses.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum RedisKind {
@@ -45,7 +47,7 @@ pub enum RedisKind {
     Server,
 }
 
-/// What a person chooses of a run; the seed decides the rest.
+/// The user's settings for a run. The seed determines everything else.
 #[derive(Clone, Debug)]
 pub struct Config {
     /// The name of the system.
@@ -54,21 +56,21 @@ pub struct Config {
     pub workload: String,
     /// The names of the nemeses, joined by `+` or `,`.
     pub nemesis: String,
-    /// How many nodes.
+    /// The number of nodes.
     pub nodes: usize,
-    /// How many clients.
+    /// The number of clients.
     pub clients: usize,
-    /// Length of the main phase.
+    /// The length of the main phase.
     pub time_limit: Duration,
-    /// Operations per second, of all clients together.
+    /// The total number of operations per second, across all clients.
     pub rate: u32,
-    /// Which Redis.
+    /// The Redis implementation to use.
     pub redis: RedisKind,
-    /// Whether a swarm leaves what the system tolerates.
+    /// Whether a swarm may include faults that the system does not claim to tolerate.
     pub beyond: bool,
-    /// Whether only a majority of the nodes is healed at the end, and the others stay dead.
+    /// Whether only a majority of the nodes is healed at the end of the run. The remaining nodes stay down.
     pub core: bool,
-    /// How long links take where no fault makes messages late.
+    /// The base latency of network links, without any fault.
     pub latency: LinkLatency,
 }
 
@@ -91,7 +93,8 @@ impl Default for Config {
 }
 
 impl Config {
-    /// The default, but of the first system of `registry` and the first workload that it serves; `None` if there is none.
+    /// Returns the default config for the first system in `registry` and the first workload that it supports. Returns
+    /// `None` if there is no such system or workload.
     pub fn for_first_system(registry: &Registry) -> Option<Config> {
         let system = registry.systems().first()?;
         let workload = registry.workload_for(system)?;
@@ -99,7 +102,7 @@ impl Config {
         Some(Config { system: system.name.into(), workload: workload.name.into(), nodes, ..Config::default() })
     }
 
-    /// With the clients and the rate that `seed` has where nobody names them.
+    /// Sets the number of clients and the rate to their default values for `seed`.
     #[doc(hidden)]
     #[must_use]
     pub fn with_default_load(self, seed: u64, registry: &Registry) -> Config {
@@ -110,13 +113,14 @@ impl Config {
         Config { clients, rate, ..self }
     }
 
-    /// How many nodes there are if nobody says it.
+    /// Returns the default number of nodes.
     #[doc(hidden)]
     pub fn default_nodes(registry: &Registry) -> usize {
         registry.deployment().settings().default_nodes
     }
 
-    /// What a command says of it beside its names: a flag for all that is not as usual, each with a space before it.
+    /// Returns the command-line flags for all settings that differ from the defaults, excluding the system, workload
+    /// and nemesis names. Each flag has a leading space.
     #[doc(hidden)]
     pub fn flags(&self, registry: &Registry) -> String {
         let defaults = Config { nodes: Config::default_nodes(registry), ..Config::default() };
@@ -138,111 +142,111 @@ impl Config {
     }
 }
 
-/// The latency between two hosts, both ways.
+/// The latency between two hosts, which is the same in both directions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Latency {
-    /// One host.
+    /// The host at one end of the link.
     pub a: String,
-    /// The other.
+    /// The host at the other end of the link.
     pub b: String,
-    /// One way, in milliseconds: a multiple of the tick.
+    /// The one-way latency in milliseconds. It is a multiple of the tick length.
     pub ms: u64,
 }
 
-/// Everything that a run depends on. Times are milliseconds of simulated time.
+/// The complete input of a run. All times are in milliseconds of simulated time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Plan {
-    /// See [`FORMAT`].
+    /// The format version. See [`FORMAT`].
     pub format: u32,
-    /// The seed that it was drawn from, and that the dice inside the run are labelled streams of.
+    /// The seed that the plan was generated from. All RNGs inside the run are labeled streams derived from this seed.
     pub seed: u64,
-    /// The system under test.
+    /// The name of the system under test.
     pub system: String,
-    /// What its clients do.
+    /// The name of the workload.
     pub workload: String,
-    /// Where the faults come from.
+    /// The names of the nemeses that generated the faults.
     pub nemesis: String,
-    /// Which Redis.
+    /// The Redis implementation to use.
     pub redis: RedisKind,
-    /// The programs that its nodes run, if they are real ones.
+    /// The real programs that the nodes run, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster: Option<ProgramCluster>,
     /// The names of the nodes.
     pub nodes: Vec<String>,
-    /// The simulation's step.
+    /// The length of one simulation step.
     pub tick_ms: u64,
     /// The latency of every link.
     pub latencies: Vec<Latency>,
-    /// How long a sync takes on the hosts whose disks are slower than usual.
+    /// The fsync latency of each host whose disk is slower than the default.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub syncs_ms: BTreeMap<String, u64>,
-    /// When the main phase ends.
+    /// The time at which the main phase ends.
     pub length_ms: u64,
-    /// Between the heal and the final reads.
+    /// The quiet period between healing the faults and starting the final reads.
     pub quiet_ms: u64,
-    /// How long the final reads may take; a node that does not answer by then is stuck.
+    /// The time allowed for the final reads. A node that has not responded by then has failed to recover.
     pub recovery_ms: u64,
-    /// How long a client waits for an answer.
+    /// The client's request timeout.
     pub deadline_ms: u64,
-    /// The nemeses that a swarm drew, with their rates.
+    /// The nemeses selected for the swarm, with their rates.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub swarm: Vec<Member>,
-    /// The faults.
+    /// The fault schedule.
     pub schedule: Schedule,
-    /// The nodes that die when the main phase ends and never come back.
+    /// The nodes that crash at the end of the main phase and never restart.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub dead: Vec<String>,
-    /// What is done once before the main phase; empty if nothing is.
+    /// The operations that run once before the main phase. May be empty.
     #[serde(default)]
     pub setup: Vec<Op>,
-    /// When the main phase begins.
+    /// The time at which the main phase starts.
     #[serde(default)]
     pub start_ms: u64,
-    /// What each client does.
+    /// The operations of each client.
     pub scripts: Vec<Script>,
-    /// What is asked at the end.
+    /// The final reads, which run at the end.
     pub finale: Vec<Op>,
-    /// The nodes that it is asked of: all, unless the plan was shrunk.
+    /// The nodes that receive the final reads. This is every live node that serves clients, unless the plan was shrunk.
     pub finale_nodes: Vec<String>,
 }
 
-/// Why there is no plan for a configuration.
+/// The reason that a config or plan is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BadConfig {
-    /// A name that the registry does not have.
+    /// A name is not in the registry.
     #[error(transparent)]
     Unknown(#[from] Unknown),
-    /// A system that can't serve a workload.
+    /// The system does not support the workload.
     #[error(transparent)]
     NotServed(#[from] UnsupportedWorkloadError),
-    /// A size beyond what a run may have.
+    /// A size or time is outside its allowed range.
     #[error("{what} is {value}; it must be from {least} to {most}")]
     Size {
-        /// What.
+        /// A description of the quantity.
         what: &'static str,
-        /// How much was asked for.
+        /// The requested value.
         value: u64,
-        /// The least.
+        /// The minimum allowed value.
         least: u64,
-        /// The most.
+        /// The maximum allowed value.
         most: u64,
     },
-    /// A plan that names hosts that it does not have, or hosts under names that no host can have.
+    /// The plan is inconsistent. For example, it refers to an unknown host or uses an invalid host name.
     #[error("{0}")]
     Inconsistent(String),
 }
 
-/// How long a client waits before it asks again for a final read.
+/// The delay before a client retries a final read.
 pub(crate) const FINAL_READ_RETRY_MS: u64 = 100;
 
-/// As many answers may a client await in vain after the time for recovery, beside one for each final read.
+/// The number of timeouts that a client may incur after the recovery time, in addition to one per final read.
 const EXTRA_TIMEOUTS: u64 = 100;
 
 impl Plan {
-    /// When its run has ended at the latest: once the time for recovery is over each final read is asked once more at most, or twice
-    /// the first time that a node is asked, and may get no answer.
+    /// Returns an upper bound on the end time of the run. After the recovery time, each final read is attempted at most
+    /// once more, and a node's first read at most twice. Every attempt may time out.
     pub(crate) fn latest_end_ms(&self) -> u64 {
         let reads_per_client = self.finale.len() * self.finale_nodes.len() / self.scripts.len().max(1);
         let timeouts_ms = (EXTRA_TIMEOUTS + reads_per_client as u64).saturating_mul(self.deadline_ms);
@@ -251,7 +255,7 @@ impl Plan {
         (self.settled_ms() + self.recovery_ms).saturating_add(timeouts_ms).saturating_add(retries_ms)
     }
 
-    /// Checks that its names are those of hosts of `cluster`, each meant once.
+    /// Checks that every host name in the plan is valid, unambiguous and part of `cluster`.
     pub(crate) fn validate_hosts(&self, cluster: &Cluster) -> Result<(), BadConfig> {
         let inconsistent = |text: String| Err(BadConfig::Inconsistent(text));
         let hosts = cluster.hosts();

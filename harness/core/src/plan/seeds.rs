@@ -1,8 +1,8 @@
-//! Seeds, as a person writes them.
+//! Parses seeds and seed ranges from user input.
 
 use std::ops::Range;
 
-/// `7`, or `0..50` without its end.
+/// Parses a single seed such as `7`, or a range such as `0..50`. The end of a range is exclusive.
 pub fn parse(text: &str) -> Result<Range<u64>, String> {
     if let Some(suggestion) = suggest_range(text) {
         return Err(format!("`{text}` is not a valid seed range; write `{suggestion}` (the end is exclusive)"));
@@ -18,14 +18,15 @@ pub fn parse(text: &str) -> Result<Range<u64>, String> {
     if range.is_empty() { Err(format!("the seed range `{text}` is empty (the end is exclusive)")) } else { Ok(range) }
 }
 
-/// What `0-3`, `0..=3` and `0:3` mean, whose ends belong to them.
+/// Converts an inclusive range such as `0-3`, `0..=3` or `0:3` to the supported syntax (`0..4`).
 fn suggest_range(text: &str) -> Option<String> {
     let (from, to) = ["..=", "-", ":"].into_iter().find_map(|separator| text.split_once(separator))?;
     let (from, to): (u64, u64) = (from.trim().parse().ok()?, to.trim().parse().ok()?);
     Some(format!("{from}..{}", to.checked_add(1)?))
 }
 
-/// The seeds that `NETSPLIT_SEED` and `NETSPLIT_SEEDS` ask for, else `default`.
+/// Returns the seeds selected by the values of `NETSPLIT_SEED` and `NETSPLIT_SEEDS`. Falls back to `default` if they
+/// are not set.
 pub fn from_env_values(default: Range<u64>, seed: Option<String>, count: Option<String>) -> Result<Range<u64>, String> {
     let range = seed.map_or(Ok(default), |text| parse(&text).map_err(|error| format!("NETSPLIT_SEED: {error}")))?;
     let Some(count) = count else { return Ok(range) };

@@ -1,4 +1,4 @@
-//! A limit per second of simulated time.
+//! A rate limit per second of simulated time.
 
 use std::time::Duration;
 

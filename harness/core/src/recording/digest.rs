@@ -1,4 +1,4 @@
-//! The digest of a run: two runs with one digest were the same, byte for byte.
+//! Computes the digest of a run. Two runs with the same digest are identical, byte for byte.
 
 use netsplit_checker::formats::{self, Format};
 use sha2::{Digest, Sha256};
@@ -7,7 +7,8 @@ use super::Recording;
 #[doc(hidden)]
 pub use crate::compat::in_recording_digest::*;
 
-/// SHA-256 over the history, the record of the network, and who was stuck, in hexadecimal.
+/// Returns the SHA-256 hash, in hexadecimal, of the history, the message log, the nodes that failed to recover and any
+/// panic message.
 pub fn compute(recording: &Recording) -> String {
     let mut hash = Sha256::new();
     hash.update(canonical_history(recording));
@@ -32,7 +33,7 @@ pub fn compute(recording: &Recording) -> String {
     format!("{:x}", hash.finalize())
 }
 
-/// The history in its canonical form.
+/// Serializes the history in its canonical JSON Lines form.
 pub fn canonical_history(recording: &Recording) -> Vec<u8> {
     let mut bytes = Vec::new();
     formats::write(Format::Jsonl, &recording.history, &mut bytes).expect("writing to memory does not fail");

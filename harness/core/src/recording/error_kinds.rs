@@ -10,7 +10,7 @@ use netsplit_runtime::net::call::CallError;
 pub type ErrorKinds = BTreeMap<String, ErrorDetails>;
 
 thread_local! {
-    /// Each run has its own thread.
+    /// The errors of the current run. Each run has its own thread.
     static KINDS: RefCell<ErrorKinds> = const { RefCell::new(BTreeMap::new()) };
 }
 

@@ -1,4 +1,4 @@
-//! The log of a run: what every node traced, in simulated time.
+//! Collects the log of a run: the `tracing` output of every node, with simulated timestamps.
 
 use std::cell::{Cell, RefCell};
 use std::io;
@@ -18,12 +18,12 @@ use crate::untrusted::escape_for_file;
 /// The maximum size of a run's log. Later lines are dropped.
 const MAX_LOG_BYTES: usize = 128 << 20;
 
-/// The lines so far.
+/// A shared buffer that holds the log lines of a run.
 #[derive(Clone, Default)]
 pub(crate) struct Log(Arc<Mutex<Vec<u8>>>);
 
 impl Log {
-    /// Adds text of netsplit's own.
+    /// Appends text from netsplit itself.
     pub(crate) fn append(&self, text: &str) {
         self.0.lock().expect("the mutex is not poisoned").extend_from_slice(text.as_bytes());
     }
@@ -35,7 +35,7 @@ impl Log {
     }
 }
 
-/// What is worth a line: what systems say of themselves, and warnings of what they are built on.
+/// Returns the log filter: `INFO` for netsplit and its systems, and `WARN` for all other crates.
 pub fn log_filter() -> Targets {
     Targets::new()
         .with_default(Level::WARN)
@@ -43,7 +43,7 @@ pub fn log_filter() -> Targets {
         .with_target("netsplit_systems", Level::INFO)
 }
 
-/// Runs `body` with everything that is traced on this thread going to `log`.
+/// Runs `body`, and writes all `tracing` output of this thread to `log`.
 pub(crate) fn capture<T>(log: &Log, body: impl FnOnce() -> T) -> T {
     let subscriber = tracing_subscriber::fmt()
         .with_timer(SimulatedTimer)
@@ -56,30 +56,30 @@ pub(crate) fn capture<T>(log: &Log, body: impl FnOnce() -> T) -> T {
 }
 
 thread_local! {
-    /// The time between two steps, when no host runs that could be asked for it.
+    /// The current time between two simulation steps, when turmoil's clock is unavailable because no host is running.
     static TIME_BETWEEN_STEPS: Cell<Duration> = const { Cell::new(Duration::ZERO) };
-    /// The host whose program wrote what is traced, where no task of that host does it.
+    /// The host that log lines are attributed to when they are not emitted by one of that host's tasks.
     static HOST_OVERRIDE: RefCell<Option<Arc<str>>> = const { RefCell::new(None) };
 }
 
-/// What is traced between two steps from now on, such as the faults, is traced at this time.
+/// Sets the timestamp for lines that are logged between two simulation steps, such as fault events.
 pub(crate) fn set_time_between_steps(now: Duration) {
     TIME_BETWEEN_STEPS.set(now);
 }
 
-/// The simulated time, in a step and between two.
+/// Returns the simulated time, both during a step and between steps.
 pub(crate) fn now() -> Duration {
     turmoil::sim_elapsed().unwrap_or_else(|| TIME_BETWEEN_STEPS.get())
 }
 
-/// What is traced in `trace` is this host's.
+/// Runs `trace`, and attributes the lines that it logs to `host`.
 pub fn with_host(host: &str, trace: impl FnOnce()) {
     let previous_host = HOST_OVERRIDE.replace(Some(host.into()));
     trace();
     HOST_OVERRIDE.set(previous_host);
 }
 
-/// What a node logged.
+/// A log line written by a node.
 pub struct Line<'l> {
     /// The simulated time of the line.
     pub at: Duration,
@@ -89,7 +89,7 @@ pub struct Line<'l> {
     pub text: &'l str,
 }
 
-/// The lines of a log that nodes wrote, as [`SimulatedTimer`] begins them.
+/// Parses the lines of `log` that nodes wrote. Each such line starts with the prefix that [`SimulatedTimer`] formats.
 pub fn lines(log: &str) -> impl Iterator<Item = Line<'_>> {
     log.lines().filter_map(|line| {
         let (time, rest) = line.trim_start().split_once("s ")?;

@@ -1,4 +1,5 @@
-//! What a run leaves behind, as plain data: simulations make it; verdicts, capsules and reports read it.
+//! The plain data recorded during a run. The simulation produces it, and verdicts, capsules and reports are computed
+//! from it.
 
 pub mod digest;
 pub mod error_kinds;
@@ -21,23 +22,23 @@ use netsplit_runtime::node::monitor::Violation;
 use netsplit_runtime::node::monitor::states::NodeState;
 use serde::{Deserialize, Serialize};
 
-/// Seconds with milliseconds: a point in time, as people read it.
+/// Formats a point in time as seconds with three decimals, such as `1.250 s`.
 pub fn format_timestamp(time: Duration) -> String {
     format!("{}.{:03} s", time.as_secs(), time.subsec_millis())
 }
 
-/// A node that did not answer the final reads in time.
+/// A node that did not respond to the final reads in time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stuck {
-    /// The node.
+    /// The name of the node.
     pub node: String,
-    /// When it last answered anything, in milliseconds; `None` if it never did.
+    /// The time of the node's last successful response, in milliseconds. `None` if it never responded.
     pub last_answer_ms: Option<u64>,
-    /// What it answered instead.
+    /// The error of the final read that was abandoned.
     pub reason: String,
 }
 
-/// As a sentence: who, since when, and why.
+/// Formats a sentence that names the node, its last response and the error.
 impl fmt::Display for Stuck {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} failed to recover: ", self.node)?;
@@ -49,40 +50,41 @@ impl fmt::Display for Stuck {
     }
 }
 
-/// What a run leaves behind.
+/// The data recorded during a run.
 #[derive(Clone, Debug, Default)]
 pub struct Recording {
-    /// What the clients saw, and what the nemesis did.
+    /// The client operations and the nemesis events.
     pub history: History,
-    /// What crossed the network.
+    /// The log of network messages.
     pub record: MessageLog,
-    /// What those messages say.
+    /// The contents of the logged messages.
     pub contents: MessageContents,
-    /// What the nodes logged.
+    /// The log output of the nodes.
     pub log: String,
-    /// The nodes that did not come back.
+    /// The nodes that failed to recover.
     pub stuck: Vec<Stuck>,
-    /// What each step of the schedule hit, by its id, as far as the simulation itself can tell.
+    /// The impact of each schedule step as measured by the simulation, keyed by step ID.
     pub impacts: BTreeMap<u32, FaultImpact>,
-    /// The processes that ended by themselves.
+    /// The processes that exited on their own.
     pub exits: Vec<Exit>,
-    /// Where nodes contradict one another.
+    /// The violations of invariants between nodes.
     pub contradictions: Vec<Violation>,
-    /// What nodes said of themselves: their roles, and what they held.
+    /// The states that nodes reported about themselves, such as their roles and their data.
     pub states: Vec<NodeState>,
-    /// What nodes did wrong in the protocol that they speak.
+    /// The protocol errors that nodes made.
     pub mistakes: Vec<Mistake>,
-    /// The files of this machine that the nodes' programs have read.
+    /// The host files that the nodes' programs read.
     pub files_read: Vec<PathBuf>,
-    /// When the program of each host ended by itself, and how: its status, or the negated signal.
+    /// The time and status of each exit that was not caused by a fault, keyed by host. A negative status is a negated
+    /// signal number.
     pub statuses: BTreeMap<String, Vec<(Duration, i32)>>,
-    /// How often these programs have set a timer to each round time.
+    /// The number of times that the programs set a timer, keyed by its duration. Only round durations are counted.
     pub timers: BTreeMap<Duration, u64>,
-    /// What these programs answered when they were asked for numbers that never go down, in the order of time.
+    /// The results of the `[monotonic]` requests, in chronological order.
     pub readings: Vec<Reading>,
-    /// The panic that ended the run, if one did.
+    /// The panic or other event that ended the run early, if any.
     pub panicked: Option<Panicked>,
-    /// Simulated time from start to end.
+    /// The simulated duration of the run.
     pub simulated: Duration,
 }
 
@@ -98,8 +100,8 @@ impl Recording {
         self.contents.annotations.roles.get(text)
     }
 
-    /// A step of the plan, with the time at which it really began. Whoever sent a message then, or was to get it, has its name: without
-    /// one of the other faults it might be another.
+    /// Returns `step` with its actual start time. A target that refers to a message's sender or receiver is replaced
+    /// with the actual host, because removing another fault could change which host that is.
     #[doc(hidden)]
     pub fn resolve_step(&self, step: &Step) -> Step {
         let Some(impact) = self.impacts.get(&step.id) else { return step.clone() };
@@ -113,53 +115,54 @@ impl Recording {
     }
 }
 
-/// A process that ended by itself.
+/// A process that exited on its own.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exit {
-    /// When, in milliseconds.
+    /// The time of the exit, in milliseconds.
     pub at_ms: u64,
-    /// Its host.
+    /// The host of the process.
     pub host: String,
-    /// What it ended with.
+    /// A description of why the process exited.
     pub reason: String,
 }
 
-/// What came of a request of `[monotonic]`. A node is asked for a number again only after that.
+/// The result of a `[monotonic]` request. The next request for the same counter and node is sent only after this
+/// request has completed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reading {
-    /// The name of the number.
+    /// The name of the counter.
     pub name: String,
-    /// The node that was asked.
+    /// The node that received the request.
     pub node: String,
-    /// Which of the node's processes that was, from 1 on.
+    /// The incarnation of the node's process, starting at 1.
     pub incarnation: u64,
-    /// When the request ended.
+    /// The time at which the request completed.
     pub at: Duration,
-    /// The number, or why there is none.
+    /// The counter value, or the error.
     pub answer: Result<i128, String>,
 }
 
-/// A panic inside a run, or something else that ended it early.
+/// A panic or another event that ended a run early.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Panicked {
-    /// What it said.
+    /// The panic message or error message.
     pub message: String,
-    /// Where.
+    /// The source location of the panic.
     pub location: String,
-    /// How it got there; for the log only, since it names addresses.
+    /// The backtrace. It goes only to the log, because it contains memory addresses.
     pub backtrace: String,
-    /// What it was.
+    /// The reason that the run ended.
     pub end: EarlyEnd,
 }
 
-/// What can end a run early.
+/// The reason that a run ended early.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EarlyEnd {
     /// Code panicked.
     Panic,
-    /// The simulation did not come to its end.
+    /// The simulation was aborted before it finished.
     CutOff,
-    /// A program took more than it may, as this says.
+    /// A program exceeded a resource limit, which the string describes.
     Excess(String),
 }
 
@@ -169,15 +172,15 @@ impl fmt::Display for Panicked {
     }
 }
 
-/// Something that a node did wrong.
+/// A node error that does not appear in the history, such as a protocol violation or a crash.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mistake {
-    /// When, in simulated time.
+    /// The simulated time of the error.
     pub at: Duration,
-    /// The node.
+    /// The name of the node.
     pub node: String,
-    /// The name of such findings.
+    /// The anomaly name under which the error is reported.
     pub kind: &'static str,
-    /// What it did, as a sentence without its subject.
+    /// A description of the error, phrased as a sentence without its subject.
     pub text: String,
 }

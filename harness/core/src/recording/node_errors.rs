@@ -1,4 +1,4 @@
-//! What nodes do wrong that no history shows, noted while a run goes on.
+//! Collects node errors that do not appear in the history, such as protocol violations and crashes.
 
 use std::cell::RefCell;
 
@@ -6,15 +6,16 @@ use netsplit_runtime::net::message_log::now;
 
 use super::Mistake;
 
-/// The kind of a node that ended by itself.
+/// The error kind for a node that exited on its own.
 pub const CRASHED: &str = "crashed";
 
 thread_local! {
-    /// A run has a thread of its own.
+    /// The errors of the current run. Each run has its own thread.
     static ERRORS: RefCell<Vec<Mistake>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Notes what a node did now. Of one kind only the first at each node counts: the others come of the same line of its program.
+/// Records an error by `node` at the current time. Only the first error of each kind is kept per node, because later
+/// errors usually come from the same line of code.
 pub fn record(node: &str, kind: &'static str, text: impl Into<String>) {
     ERRORS.with_borrow_mut(|errors| {
         if !errors.iter().any(|error| error.node == node && error.kind == kind) {
@@ -32,7 +33,7 @@ pub fn describe_crash(status: i32) -> String {
     }
 }
 
-/// All that this run has shown.
+/// Removes and returns the errors that this run has recorded.
 pub(crate) fn take() -> Vec<Mistake> {
     ERRORS.take()
 }

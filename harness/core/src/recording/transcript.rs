@@ -1,4 +1,4 @@
-//! The whole of a recording as lines in the order of time, and the first line in which two differ.
+//! Renders a recording as a chronological transcript, and finds the first line in which two transcripts differ.
 
 use std::fmt::Write;
 
@@ -6,10 +6,10 @@ use netsplit_runtime::net::message_log::MessageEvent;
 
 use super::{Recording, digest};
 
-/// How many equal lines are shown before a difference.
+/// The number of identical lines that are shown before a difference.
 const CONTEXT_LINES: usize = 3;
 
-/// What happened, one event or message a line.
+/// Renders a recording with one line per history event or network message.
 pub fn transcript(recording: &Recording) -> String {
     let history = digest::canonical_history(recording);
     let history = String::from_utf8_lossy(&history);
@@ -58,18 +58,18 @@ fn push_line(text: &mut String, time_ns: u128, line: &str) {
 /// The first line in which two texts differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
-    /// Its number, from zero.
+    /// The line number, starting at 0.
     pub line: usize,
-    /// The lines before it, which are equal.
+    /// The identical lines that precede the difference.
     pub before: Vec<String>,
-    /// It in the one; `None` if that has ended.
+    /// The line in the first text, or `None` if that text has ended.
     pub one: Option<String>,
-    /// It in the other.
+    /// The line in the second text, or `None` if that text has ended.
     pub other: Option<String>,
 }
 
 impl Difference {
-    /// The first, or `None` if the texts are equal.
+    /// Returns the first difference between two texts, or `None` if they are equal.
     pub fn first(left: &str, right: &str) -> Option<Difference> {
         let lines = |text: &str, from: usize, count: usize| -> Vec<String> {
             text.lines().skip(from).take(count).map(str::to_owned).collect()
@@ -89,7 +89,7 @@ impl Difference {
         }
     }
 
-    /// The lines before, then the two that differ, each with its name.
+    /// Formats the preceding lines, followed by the two differing lines with the given labels.
     pub fn describe(&self, left_label: &str, right_label: &str) -> String {
         let width = left_label.len().max(right_label.len());
         let mut text = String::new();

@@ -1,9 +1,11 @@
-//! What a kept capsule knows of the bug that it is kept for, and whether a run comes as far as that bug did.
+//! Records the bug that a regression test guards against, and checks whether a run reaches the bug's trigger
+//! conditions.
 //!
-//! *The state in which the bug appeared* is what a run records of the way there: every fault that hit something hits something
-//! again, and every operation that the evidence names is invoked, and answered if it was answered then. The last of these is
-//! the one that gave the bug away. A mended system may well refuse it, so in a capsule that was kept while the bug was there it
-//! need only be invoked.
+//! A run reaches the *trigger conditions* if two things hold. Every fault that originally had an effect has an effect
+//! again. Every operation in the evidence is invoked, and succeeds if it originally succeeded.
+//!
+//! The last of those operations exposed the bug, and a fixed system may correctly reject it. In a capsule that was
+//! saved before the fix, that operation therefore only has to be invoked.
 
 use std::collections::BTreeMap;
 use std::io::BufReader;
@@ -20,17 +22,18 @@ use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::untrusted::{self, sanitize};
 
-/// What a run that showed a bug says of it: what it is, and the operations that it takes.
+/// The bug that a failing run exposed, and the operations needed to trigger it.
 #[derive(Clone, Debug)]
 pub struct BugTrigger {
-    /// What showed.
+    /// The signature of the bug.
     pub signature: Signature,
-    /// Those that the evidence names, the last one not to be answered.
+    /// The operations named in the evidence. The last operation is not required to succeed.
     pub operations: Vec<RequiredOperation>,
 }
 
 impl BugTrigger {
-    /// Of a run of `plan` that showed `signature`; `evidence` is none if a node did not come back.
+    /// Builds the trigger from a run of `plan` that produced `signature`. `evidence` is `None` if the failure is that a
+    /// node did not recover.
     pub fn new(plan: &Plan, history: &History, signature: Signature, evidence: Option<&Evidence>) -> BugTrigger {
         let evidence_indexes = evidence.map(|evidence| &evidence.operations[..]).unwrap_or_default();
         let history_operations = history.operations().unwrap_or_default();
@@ -49,7 +52,8 @@ impl BugTrigger {
         BugTrigger { signature, operations }
     }
 
-    /// What a run shows, if it shows what is `expected`, or anything if that is not said.
+    /// Extracts the trigger of the bug `expected` from a run, or of the run's first bug if `expected` is `None`.
+    /// Returns `None` if the run has no such bug.
     pub fn from_trial(trial: &Trial, expected: Option<&Signature>) -> Option<BugTrigger> {
         let is_match = |signature: &Signature| expected.is_none_or(|expected| expected == signature);
         let signature = trial.signatures().into_iter().find(is_match)?;
@@ -58,7 +62,8 @@ impl BugTrigger {
     }
 }
 
-/// What the files beside a run's capsule say that it showed; `None` if they are not there, or of another run.
+/// Reads the trigger from the `results.json` and `history.jsonl` next to a capsule. Returns `None` if those files are
+/// missing or belong to a different run.
 pub(super) fn read_from_run_dir(path: &Path, capsule: &Capsule) -> Option<BugTrigger> {
     let results: Results = untrusted::read_json(&path.with_file_name("results.json")).ok()?;
     let signature = Signature::all(&capsule.plan, &results).into_iter().next()?;
@@ -68,12 +73,12 @@ pub(super) fn read_from_run_dir(path: &Path, capsule: &Capsule) -> Option<BugTri
     (results.digest == capsule.digest).then(|| BugTrigger::new(&capsule.plan, &history, signature.clone(), evidence))
 }
 
-/// Whether an invocation asks this of this node.
+/// Returns `true` if `event` is an invocation of `op` on `node`.
 fn is_invocation_of(event: &Event, node: &str, op: &Op) -> bool {
     event.node.as_deref() == Some(node) && *event.f == *op.f && event.key == op.key_value() && event.value == op.value()
 }
 
-/// All that clients ask in a run of a plan, and of whom.
+/// Returns every client operation in the plan, paired with the node that it is sent to.
 fn planned_requests(plan: &Plan) -> impl Iterator<Item = (&str, &Op)> {
     let scripted = plan.scripts.iter().flatten().map(|planned| (planned.node.as_str(), &planned.op));
     let on_finale_nodes = |op| plan.finale_nodes.iter().map(move |node| (node.as_str(), op));
@@ -81,14 +86,15 @@ fn planned_requests(plan: &Plan) -> impl Iterator<Item = (&str, &Op)> {
 }
 
 impl Bug {
-    /// The bug that `trigger` showed, with the state that `trial`, the run that is kept, comes to: that run itself, or
-    /// the one of the same plan on the mended system.
+    /// Describes the bug in `trigger`, taking the trigger conditions from `trial`, the run being saved. `trial` is
+    /// either the failing run or a run of the same plan on the fixed system.
     pub fn from_trial(trial: &Trial, trigger: Option<BugTrigger>, commit: Option<String>) -> Bug {
         let effective_faults = trial.results.effects.iter().filter(|effect| effect.is_effective());
         let faults = effective_faults.map(|effect| effect.step).collect();
         let (signature, mut operations) =
             trigger.map_or((None, Vec::new()), |recorded| (Some(recorded.signature), recorded.operations));
-        // What is mended may answer what it did not, and refuse what it must not answer.
+        // A fixed system may accept requests that used to fail and reject requests that wrongly succeeded, so record
+        // the new outcomes.
         if signature.as_ref().is_some_and(|signature| !trial.signatures().contains(signature)) {
             for operation in &mut operations {
                 operation.answered = operation.succeeded_in(trial) == Some(true);
@@ -97,13 +103,13 @@ impl Bug {
         Bug { commit, signature, faults, operations }
     }
 
-    /// What is known of it from the run that showed it.
+    /// Returns the bug's signature and triggering operations, or `None` if no signature was recorded.
     pub fn into_trigger(self) -> Option<BugTrigger> {
         let Bug { signature, operations, .. } = self;
         signature.map(|signature| BugTrigger { signature, operations })
     }
 
-    /// The same where each node has the part of another.
+    /// Returns a copy in which each node name is replaced according to `node_mapping`.
     pub(super) fn with_renamed_nodes(&self, node_mapping: &BTreeMap<String, String>) -> Bug {
         let mut bug = self.clone();
         for operation in &mut bug.operations {
@@ -112,7 +118,8 @@ impl Bug {
         bug
     }
 
-    /// Whether a run shows it.
+    /// Returns `true` if the run reproduces the bug. If no signature was recorded, any safety or liveness failure
+    /// counts.
     pub fn is_reproduced_by(&self, trial: &Trial) -> bool {
         match &self.signature {
             Some(signature) => trial.signatures().contains(signature),
@@ -120,14 +127,14 @@ impl Bug {
         }
     }
 
-    /// What a run lacks of the state in which it appeared, each in words; nothing if the run comes as far.
+    /// Describes each trigger condition that the run did not meet. The list is empty if the run met them all.
     pub fn unmet_conditions(&self, trial: &Trial) -> Vec<String> {
         let effects = &trial.results.effects;
         let ineffective_faults =
             effects.iter().filter(|effect| self.faults.contains(&effect.step) && !effect.is_effective());
         let mut unmet: Vec<String> =
             ineffective_faults.map(|effect| format!("the fault `{}` had no effect", effect.fault)).collect();
-        // Where little is known of the bug, little can be asked: that the run could have shown any.
+        // If the capsule records no faults or operations, require only that the run could have exposed some bug.
         if self.faults.is_empty() && !effects.is_empty() && !effects.iter().any(Effect::is_effective) {
             unmet.push("no fault had any effect".into());
         }
@@ -150,8 +157,8 @@ impl Bug {
 }
 
 impl RequiredOperation {
-    /// Whether it was answered; `None` if it was not even invoked. An operation that is there several times is answered if one
-    /// of them is.
+    /// Returns whether the operation succeeded in `trial`, or `None` if it was never invoked. An operation that was
+    /// invoked several times counts as successful if any invocation succeeded.
     fn succeeded_in(&self, trial: &Trial) -> Option<bool> {
         let operations = trial.recording.history.operations().unwrap_or_default();
         let invocations =
@@ -162,7 +169,7 @@ impl RequiredOperation {
     }
 }
 
-/// ``the request `write k0 102` to n3``
+/// Formats the operation as, for example, ``the request `write k0 102` to n3``.
 impl std::fmt::Display for RequiredOperation {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let arguments = self.op.args.iter().map(ToString::to_string);

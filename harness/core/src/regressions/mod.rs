@@ -1,16 +1,14 @@
-//! Kept capsules: runs that once showed a bug, which must never show again. They are replayed before anything else.
+//! Regression tests: saved capsules of runs that once exposed a bug. A campaign replays them before its other runs.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | `bug` | what is kept for: the anomaly, the state in which it appeared, the commit |
-//! | `variations` | the plans around the kept one |
-//! | `replay` | all of them, run on all cores, and what that comes to |
+//! | `bug` | Records the anomaly, its trigger conditions and the commit. |
+//! | `variations` | Generates variations of the saved plan. |
+//! | `replay` | Runs the plan and its variations in parallel and computes the result. |
 //!
-//! What is kept is a property and not bytes. A service changes every week, and with one more header its run of the kept
-//! plan is
-//! another one. So that plan is run with a few dozen small shifts of its times, latencies and order, and held to one
-//! question:
-//! does the bug show in any of them?
+//! A regression test checks a property, not an exact trace. Services change often, and even one extra header changes
+//! the trace of the saved plan. The plan is therefore run in a few dozen variations, with small changes to timing,
+//! latency and order. The test fails if any variation reproduces the bug.
 
 mod bug;
 mod replay;
@@ -35,29 +33,30 @@ use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::registry::Registry;
 
-/// The folder of the kept capsules of a project.
+/// The default directory for a project's regression tests.
 pub const DEFAULT_DIR: &str = "netsplit-regressions";
 
-/// What became of a kept capsule.
+/// The result of replaying a regression test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RegressionStatus {
-    /// Its run is the same, byte for byte, and its bug shows in no shifted one.
+    /// The trace is unchanged, and no variation reproduces the bug.
     Same,
-    /// Its run is another one, and its bug shows in none: worth a note.
+    /// The trace has changed, but no run reproduces the bug. Reported as a note.
     Differs,
-    /// No run comes to the state in which its bug appeared, so that nothing is known of it: worth a warning.
+    /// No run reached the bug's trigger conditions, so the test proves nothing. Reported as a warning.
     Unreached,
-    /// Its bug shows.
+    /// The bug was reproduced.
     Broken,
-    /// It can't be run by this netsplit or on this system.
+    /// The capsule cannot run with this version of netsplit or on this system.
     Stale,
-    /// It was not run: it is of a service that is not tested here and can't be run here, or there was no time for it. Worth a warning.
+    /// The test was skipped, either because time ran out or because its service is not part of this campaign and cannot
+    /// run here. Reported as a warning.
     Skipped,
 }
 
 impl RegressionStatus {
-    /// How a line on such a capsule begins.
+    /// Returns the label that starts the output line for a test with this status.
     pub fn label(self) -> &'static str {
         match self {
             RegressionStatus::Same => "passed",
@@ -70,18 +69,18 @@ impl RegressionStatus {
     }
 }
 
-/// A kept capsule, and what became of it.
+/// The result of one regression test.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Regression {
-    /// The name of its file.
+    /// The file name of the capsule.
     pub file: String,
-    /// What became of it.
+    /// The status of the test.
     pub kept: RegressionStatus,
-    /// Why it is not the same, and what to do.
+    /// An explanation of the status and the suggested action. Empty if the trace is unchanged and the test passed.
     pub why: String,
 }
 
-/// The capsules in a folder, by name; none if there is no such folder.
+/// Lists the capsule files in a directory, sorted by name. Returns an empty list if the directory does not exist.
 pub fn list_capsules(dir: &Path) -> io::Result<Vec<PathBuf>> {
     if !dir.exists() {
         return Ok(Vec::new());
@@ -92,12 +91,12 @@ pub fn list_capsules(dir: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-/// Replays a kept capsule with its shifts, `jobs` at a time; `heartbeat` is called after every run.
+/// Replays a regression test and its variations, with up to `jobs` runs in parallel. Calls `heartbeat` after every run.
 pub fn replay(file: &Path, registry: &Registry, jobs: usize, heartbeat: &(dyn Fn() + Sync)) -> Regression {
     replay_for(file, None, registry, jobs, heartbeat)
 }
 
-/// The same of a capsule that shows `signature`, or of one that says itself what it is kept for.
+/// Like [`replay`], but looks for the bug `signature` if one is given, instead of the bug recorded in the capsule.
 pub fn replay_for(
     file: &Path,
     signature: Option<Signature>,
@@ -127,19 +126,21 @@ pub fn replay_for(
     Regression { file: file_name(file), kept, why }
 }
 
-/// The name of a capsule's file, whatever folder it is in.
+/// Returns the file name of a capsule without its directory.
 pub fn file_name(file: &Path) -> String {
     file.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default()
 }
 
-/// Keeps `trial`, a run of the plan of `capsule` or of a shift of it, in `file`, whose folder is made if it is not
-/// there. The bug that it is kept for is the one that it shows. If it shows none, because that is mended, it is what
-/// the files beside the capsule at `source_path` say.
+/// Saves `trial` as a regression test in `file`, creating the directory if needed. `trial` is a run of the plan in
+/// `capsule` or of a variation of that plan.
+///
+/// The test guards against the bug that `trial` reproduces. If the bug has already been fixed, it is taken from
+/// `capsule` or from the run's files next to `source_path`.
 pub fn save(file: &Path, source_path: &Path, capsule: Capsule, trial: &Trial) -> io::Result<Capsule> {
     let mut recorded_trigger =
         capsule.bug.clone().and_then(Bug::into_trigger).or_else(|| read_from_run_dir(source_path, &capsule));
     if let (Some(trigger), true) = (&mut recorded_trigger, trial.case.plan != capsule.plan) {
-        // In a shift other nodes are asked.
+        // A variation may send its requests to different nodes, so the recorded operations do not apply.
         trigger.operations.clear();
     }
     let expected_signature = recorded_trigger.as_ref().map(|trigger| &trigger.signature);
@@ -160,13 +161,14 @@ fn write_test(
     Ok(capsule)
 }
 
-/// The folder of a file, which a plain name does not say.
+/// Returns the directory that contains `file`, or `.` for a bare file name.
 fn parent_dir(file: &Path) -> &Path {
     file.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
-/// Keeps the run of a capsule as it is now, if it is another one and its bug shows in none; what was written is returned,
-/// `None` if there was nothing to renew. All others are left as they are: a person has to look.
+/// Re-records a regression test if its trace has changed and no run reproduces its bug. Returns the new capsule.
+///
+/// In every other case, leaves the file unchanged and returns `None`. Failing and unreadable tests need manual review.
 pub fn renew(file: &Path, registry: &Registry, jobs: usize) -> io::Result<Option<Capsule>> {
     let Ok((capsule, case)) = Capsule::read(file, registry) else { return Ok(None) };
     let Ok(result) = replay_with_variations(&capsule, &case, jobs, &|| ()) else { return Ok(None) };

@@ -1,4 +1,4 @@
-//! Replaying a kept plan and its shifts, and what all those runs together say of the bug.
+//! Replays a regression test's plan and its variations, and combines the runs into one result.
 
 use std::path::Path;
 use std::sync::Mutex;
@@ -14,27 +14,28 @@ use crate::plan::case::Case;
 use crate::rerun_command::Launcher;
 use crate::simulate::redis_kind::NoRedis;
 
-/// A kept plan that was run with its shifts.
+/// The result of running a regression test's plan and its variations.
 #[derive(Clone, Debug)]
 pub struct ReplayResult {
-    /// What became of it.
+    /// The status of the regression test.
     pub kept: RegressionStatus,
-    /// The run of the plan itself.
+    /// The run of the unmodified plan.
     pub own: Trial,
-    /// The first shift that shows the bug, and its run; 0 is the plan itself.
+    /// The number and the run of the first variation that reproduced the bug. Number 0 is the unmodified plan.
     pub shown: Option<(u64, Trial)>,
-    /// What that run shows: the bug that the capsule is kept for, or else the first that breaks a promise.
+    /// The bug in that run: the bug recorded in the capsule if present, or else the run's first violation.
     pub signature: Option<Signature>,
-    /// How many runs there are, the plan's own among them.
+    /// The number of runs, including the run of the unmodified plan.
     pub runs: u64,
-    /// What the run that came the furthest lacks of the state in which the bug appeared.
+    /// The unmet trigger conditions of the run that came closest to meeting them all.
     unmet_conditions: Vec<String>,
+    /// The verdict recorded in the capsule, and the verdict of the unmodified plan now.
     verdicts: (Overall, Overall),
     commit: Option<String>,
 }
 
-/// Runs a kept capsule's plan and its shifts, `jobs` at a time, until one shows the bug; `heartbeat` is called after
-/// every run. The result is the same for any number of jobs.
+/// Runs a capsule's plan and its variations, up to `jobs` in parallel, until a run reproduces the bug. Calls
+/// `heartbeat` after every run. The result does not depend on `jobs`.
 pub fn replay_with_variations(
     capsule: &Capsule,
     case: &Case,
@@ -43,7 +44,7 @@ pub fn replay_with_variations(
 ) -> Result<ReplayResult, NoRedis> {
     let baseline = Trial::run(case.clone())?;
     heartbeat();
-    // Earlier versions kept a plan without saying for what: then all that breaks a promise counts.
+    // Capsules from earlier versions do not record a bug. For those capsules, any violation counts.
     let bug = capsule.bug.clone().unwrap_or_default();
     let (old_verdict, new_verdict) = (capsule.verdict, baseline.results.overall);
     let is_same = old_verdict == new_verdict && baseline.results.digest == capsule.digest;
@@ -88,13 +89,13 @@ pub fn replay_with_variations(
     })
 }
 
-/// What a shifted run comes to.
+/// The outcome of running one variation.
 enum VariationOutcome {
     Reproduced(Box<Trial>),
     NotReproduced(Vec<String>),
 }
 
-/// What the workers share.
+/// State shared by the worker threads.
 struct SharedState {
     next_variation: u64,
     is_reproduced: bool,
@@ -102,8 +103,11 @@ struct SharedState {
     error: Option<NoRedis>,
 }
 
-/// The runs of the shifts from 1 on, in their order, up to the first that shows the bug. They are handed out in order, and none
-/// after the first success: all before it are then under way.
+/// Runs the variations starting at number 1. Returns their outcomes in order, up to the first variation that reproduces
+/// the bug.
+///
+/// Variations are handed out in order, and none starts after the bug is reproduced. All earlier variations have started
+/// by then, so the result is deterministic.
 fn run_variations(
     case: &Case,
     bug: &Bug,
@@ -122,7 +126,7 @@ fn run_variations(
                 shared.next_variation += 1;
                 shared.next_variation - 1
             };
-            // A shift that no plan may have is none.
+            // Skip a variation that is not a valid plan.
             let Ok(case) = case.with_plan(plan_variation(case, number)) else { continue };
             let node_mapping = node_permutation(&case, number);
             let outcomes = Trial::run(case);
@@ -157,7 +161,8 @@ fn run_variations(
 }
 
 impl ReplayResult {
-    /// What there is to say of the capsule in `file`, and what to do; nothing if it is as it was.
+    /// Explains the result for the capsule in `file` and suggests an action. Returns an empty string if the test passed
+    /// with an unchanged trace.
     pub fn explain(&self, file: &Path) -> String {
         let (file, (old_verdict, new_verdict)) = (file.display(), self.verdicts);
         let commit_note =

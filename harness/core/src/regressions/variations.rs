@@ -1,9 +1,11 @@
-//! Small shifts of a plan: the same faults and operations, a little later, closer together, in another order or on other nodes.
+//! Generates variations of a plan: the same faults and operations with slightly different timing, order or nodes.
 //!
-//! A bug shows at an instant and at a node: a write is answered, the cut is there, and the one node that missed it is asked. A
-//! service that takes 50 ms longer misses that instant, and one that asks its peers in another order leaves out another node. So
-//! the plan is run many times, each time with other pauses between what it does, other nodes in each role, other latencies and
-//! other dice, all within what any drawn plan may have.
+//! A bug needs a specific moment and node. For example, a write is acknowledged, a partition starts, and a client reads
+//! from the one node that missed the write. A service that becomes 50 ms slower misses that moment, and a service that
+//! contacts its peers in a different order leaves out a different node.
+//!
+//! The plan is therefore run many times with different pauses, node roles, latencies and seeds. Every variation stays
+//! within the limits of a generated plan.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,38 +20,40 @@ use serde_json::Value;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 
-/// How many shifted plans there are, if runs are cheap.
+/// The maximum number of variations, used when runs are cheap.
 const MAX_VARIATIONS: u64 = 60;
 
-/// How many there are, whatever a run costs.
+/// The minimum number of variations, regardless of the cost of a run.
 const MIN_VARIATIONS: u64 = 12;
 
-/// What all runs together may cost, in ticks of nodes and messages: sixty runs of the usual size, with five nodes for 30 s, which
-/// take a core half a minute.
+/// The budget for all variations together, measured in node ticks plus messages. It covers 60 typical runs (five nodes
+/// for 30 s), which take about half a minute on one core.
 const WORK_BUDGET: u64 = 3_000_000;
 
-/// By how much a pause can get longer: from a log line to several round trips more.
+/// The delays that can be added to a pause, ranging from the cost of a log line to several round trips.
 const EXTRA_DELAYS_MS: [u64; 7] = [5, 10, 25, 50, 100, 200, 400];
 
-/// How many pauses get longer at most: a small plan has few, and a large one would become endless.
+/// The maximum number of pauses to lengthen. A small plan has few pauses, and a large plan would otherwise become very
+/// long.
 const MAX_EXTENDED_PAUSES: usize = 8;
 
-/// How many of them get longer. Some bugs take a slower plan, and some hardly bear another.
+/// The choices for the probability that a selected pause is lengthened. Some bugs need a slower plan, while others
+/// disappear if the timing changes much.
 const EXTEND_PROBABILITIES: [f64; 3] = [0.0, 0.2, 0.5];
 
-/// By how many ticks a fault or an operation comes earlier or later, on top of that.
+/// The choices for the maximum jitter, in ticks, that moves each fault and operation earlier or later.
 const JITTER_TICKS: [u64; 4] = [0, 1, 3, 10];
 
-/// The latency of a link that is much slower than the others, in ticks. What a service does after its answer shows while a
-/// message is under way, and a service that takes longer gives it time to arrive.
+/// The choices for the latency of an unusually slow link, in ticks. Bugs in work that a service does after responding
+/// are visible only while a message is in flight, and a slower service gives the message time to arrive.
 const SLOW_LINK_TICKS: [u64; 3] = [4, 8, 16];
 
-/// How many shifts a plan is worth when one run of it costs so much.
+/// Returns the number of variations to run when one run costs `work_per_run` (see `WORK_BUDGET`).
 pub(super) fn variation_count(work_per_run: u64) -> u64 {
     (WORK_BUDGET / work_per_run.max(1)).clamp(MIN_VARIATIONS, MAX_VARIATIONS)
 }
 
-/// The shift of this number; 0 is the plan itself. The same number is the same shift on every machine.
+/// Returns variation `number` of the plan. Number 0 is the unmodified plan. The result is the same on every machine.
 pub fn plan_variation(case: &Case, number: u64) -> Plan {
     let mut plan = case.plan.clone();
     if number == 0 {
@@ -75,7 +79,7 @@ pub fn plan_variation(case: &Case, number: u64) -> Plan {
     if rng.random_bool(0.5) {
         plan.seed = plan.seed.wrapping_add(number);
     }
-    // What a service does before it is durable shows only to a fault that meets a sync, and syncs have moved.
+    // Durability bugs appear only when a fault interrupts a sync, and the syncs may now happen at different times.
     if rng.random_bool(0.3) {
         let stops_processes = |step: &&mut Step| step.fault.stops_processes();
         plan.schedule.iter_mut().filter(stops_processes).for_each(|step| step.mid_sync = true);
@@ -83,7 +87,7 @@ pub fn plan_variation(case: &Case, number: u64) -> Plan {
     plan
 }
 
-/// Whether the system keeps its promise, with the faults of its plan, when a message is much later than others.
+/// Returns `true` if the system still claims a guarantee when much slower links are added to the plan's faults.
 fn tolerates_late_messages(case: &Case) -> bool {
     ["partition", "slow"].iter().any(|family| {
         let mut families = case.families();
@@ -92,8 +96,10 @@ fn tolerates_late_messages(case: &Case) -> bool {
     })
 }
 
-/// Which node takes whose part in a shift, in half of them nobody's but its own. It is not for plans in which operations are
-/// about nodes: these mean what their names say.
+/// Maps each node to the node that takes its role in variation `number`.
+///
+/// About half of the variations use the identity mapping. So do all plans whose operations mention node names, because
+/// those operations refer to specific nodes.
 pub(super) fn node_permutation(plan: &Plan, number: u64) -> BTreeMap<String, String> {
     let mut rng = labeled_rng(number, "names of a kept plan's nodes");
     let mut shuffled_nodes = plan.nodes.clone();
@@ -107,7 +113,8 @@ pub(super) fn node_permutation(plan: &Plan, number: u64) -> BTreeMap<String, Str
     plan.nodes.iter().cloned().zip(shuffled_nodes).collect()
 }
 
-/// Gives every node the part of another. The plan is seen as data, as what it says of nodes is in many places.
+/// Renames the nodes throughout the plan. Node names occur in many fields, so the renaming works on the plan's JSON
+/// form.
 fn permute_nodes(plan: &mut Plan, mapping: &BTreeMap<String, String>) {
     if mapping.iter().all(|(name, new_name)| name == new_name) {
         return;
@@ -130,7 +137,7 @@ fn rename_strings(value: Value, mapping: &BTreeMap<String, String>) -> Value {
     }
 }
 
-/// Moves every fault and every operation by a few ticks; what one client does stays in its order.
+/// Moves every fault and operation by a few ticks, preserving the order of each client's operations.
 fn add_jitter(plan: &mut Plan, rng: &mut ChaCha8Rng) {
     let max_jitter_ms = plan.tick_ms * JITTER_TICKS.choose(rng).expect("the list is not empty");
     let (start_ms, end_ms) = (plan.start_ms, plan.length_ms - 1);
@@ -149,7 +156,7 @@ fn add_jitter(plan: &mut Plan, rng: &mut ChaCha8Rng) {
     plan.schedule.sort_by_key(|step| step.at_ms);
 }
 
-/// Makes some of the pauses between the times of a plan longer, with all that is after them.
+/// Lengthens some of the pauses between the plan's events, which delays all later events.
 fn extend_pauses(plan: &mut Plan, rng: &mut ChaCha8Rng) {
     let length_ms = plan.length_ms;
     let fault_times = plan.schedule.iter().flat_map(|step| [step.at_ms, step.ends_ms().min(length_ms)]);
@@ -169,7 +176,8 @@ fn extend_pauses(plan: &mut Plan, rng: &mut ChaCha8Rng) {
         step.lasts_ms = ends_ms.saturating_sub(step.at_ms).max(1);
     }
     plan.scripts.iter_mut().flatten().for_each(|planned| planned.at_ms = delayed_time(planned.at_ms));
-    // A client begins nothing after the main phase, and the answer before its last operation may take longer now.
+    // Clients start no operation after the main phase. Extend the phase, because the response before a client's last
+    // operation may now arrive later.
     plan.length_ms = delayed_time(length_ms) + plan.deadline_ms;
 }
 

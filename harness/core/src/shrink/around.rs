@@ -1,5 +1,7 @@
-//! Shrinking where each run takes seconds, so that there are a few dozen. A candidate costs as much as is left in it: the smallest come
-//! first, the witness alone, and then more and more of what is nearest to it.
+//! Shrinking passes for runs that take seconds each, where the budget allows only a few dozen runs.
+//!
+//! The cost of a candidate is proportional to its size, so the smallest candidates are tried first. The passes start
+//! with only the counterexample, then add more and more of the nearest operations and faults.
 
 use std::collections::BTreeSet;
 
@@ -17,38 +19,42 @@ use super::{Search, nodes, together};
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
-/// So many other operations are tried with those of the witness.
+/// The numbers of additional operations to try together with the counterexample.
 const EXTRA_OP_COUNTS: [usize; 5] = [0, 2, 12, 50, 200];
 
-/// So many faults in a row are tried alone, and so many such rows. The budget is looked at after so many tries.
+/// The number of consecutive faults in each window that `try_fault_windows` tries.
 const FAULT_WINDOW_SIZE: usize = 3;
+/// The maximum number of fault windows to try.
 const MAX_FAULT_WINDOWS: usize = 3;
+/// The number of candidates to try between checks of the remaining budget.
 const CANDIDATES_PER_BUDGET_CHECK: usize = 2;
 
-/// A load is thinned to one in so many writes.
+/// Thinning the load keeps one out of this many writes.
 const THINNING_FACTOR: usize = 3;
 
-/// Servers take so many connections by default.
+/// The maximum number of clients in a candidate. Servers accept this many connections by default.
 const MAX_CLIENTS: usize = 60;
 
-/// What is left begins up to so long after the start.
+/// The maximum delay between the start of the main phase and the first event of a plan that was shifted earlier.
 const MAX_LEAD_MS: u64 = 1000;
 
-/// Few faults or none, with few operations, at the start of a short run.
+/// Tries short runs with at most one fault and a few operations, shifted to the start of the run.
 pub(super) fn try_short_runs(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let neighborhood = Neighborhood::new(search);
     let (minimal_plan, small_plan) =
         (neighborhood.build_plan(search, 0), neighborhood.build_plan(search, EXTRA_OP_COUNTS[2]));
     let mut schedules: Vec<Vec<&Step>> =
         suspect_faults(search, &minimal_plan).into_iter().map(|step| vec![step]).collect();
-    // What is still wrong at the end of a run is seldom so without a fault.
+    // An anomaly that persists until the final reads usually needs a fault, so in that case try the empty schedule
+    // last.
     schedules.insert(if minimal_plan.finale.is_empty() { 0 } else { schedules.len() }, Vec::new());
     let candidates =
         schedules.iter().map(|schedule| shift_to_start(search, &with_schedule(&small_plan, schedule))).collect();
     accept_first_smaller(search, candidates).map(drop)
 }
 
-/// The faults that most likely do it alone: the nearest to the witness, and the widest and longest since it began.
+/// Returns the faults that are most likely to cause the failure alone. These are the fault nearest to the
+/// counterexample, and the widest and longest fault that had not ended when the counterexample began.
 fn suspect_faults<'p>(search: &Search<'_>, minimal_plan: &'p Plan) -> Vec<&'p Step> {
     let mut nearby_faults = faults_by_distance(search, minimal_plan);
     nearby_faults.retain(|step| !matches!(step.fault, Fault::Interleave { .. }));
@@ -58,7 +64,8 @@ fn suspect_faults<'p>(search: &Search<'_>, minimal_plan: &'p Plan) -> Vec<&'p St
     nearby_faults.first().into_iter().chain(largest_fault).copied().collect()
 }
 
-/// Nothing after the last operation of the witness but the final reads: what these show was most likely wrong by then.
+/// Tries dropping everything after the last operation of the counterexample, except for the final reads. An anomaly in
+/// the final reads most likely existed by then.
 pub(super) fn try_prefix(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let Neighborhood { pinned_plan: pinned, counterexample: witness, .. } = Neighborhood::new(search);
     let Some(last_ms) = witness.iter().map(|(client, index)| pinned.scripts[*client][*index].at_ms).max() else {
@@ -73,8 +80,10 @@ pub(super) fn try_prefix(search: &mut Search<'_>) -> Result<(), NoRedis> {
     Ok(())
 }
 
-/// A few faults in a row, the last ones first, with the load of their time. To leave out earlier faults changes who wins later elections, so that
-/// each is tried with the nodes in one another's places, too.
+/// Tries windows of a few consecutive faults, latest first, together with the operations that ran during each window.
+///
+/// Removing earlier faults changes which nodes win later elections, so each window is also tried with the nodes
+/// permuted.
 pub(super) fn try_fault_windows(search: &mut Search<'_>) -> Result<(), NoRedis> {
     if search.plan().schedule.len() <= FAULT_WINDOW_SIZE {
         return Ok(());
@@ -97,7 +106,7 @@ pub(super) fn try_fault_windows(search: &mut Search<'_>) -> Result<(), NoRedis> 
     let permutations = nodes::node_permutations(&pinned.nodes);
     for plan in &plans {
         for permutations in permutations.chunks(CANDIDATES_PER_BUDGET_CHECK) {
-            // It is a gamble: the rest of the budget is for what surely helps.
+            // This pass is speculative, so save half of the budget for the more reliable passes.
             if search.oracle.is_half_spent()
                 || accept_first_smaller(
                     search,
@@ -112,7 +121,7 @@ pub(super) fn try_fault_windows(search: &mut Search<'_>) -> Result<(), NoRedis> 
     Ok(())
 }
 
-/// Leaves out other operations than those of the witness, in chunks that halve.
+/// Removes operations that are not in the counterexample, using delta debugging.
 pub(super) fn remove_other_operations(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let counterexample =
         earliest_evidence(search).map(|evidence| evidence_op_positions(search, evidence)).unwrap_or_default();
@@ -128,21 +137,25 @@ pub(super) fn remove_other_operations(search: &mut Search<'_>) -> Result<(), NoR
     ddmin(search, removable_ops, |plan, removed_ops| without_operations(plan, removed_ops, workload))
 }
 
-/// The witness with ever more operations, all at their times: who leads then is most likely who did.
+/// Tries the counterexample with increasing numbers of other operations. All operations keep their original times, so
+/// the same node is likely to be the leader.
 pub(super) fn try_nearest_operations(search: &mut Search<'_>) -> Result<(), NoRedis> {
     loop {
         let neighborhood = Neighborhood::new(search);
         let counts = EXTRA_OP_COUNTS.into_iter().filter(|count| count * 3 / 2 < neighborhood.other_ops.len());
         let candidates = counts.chain([usize::MAX]).map(|count| neighborhood.build_plan(search, count)).collect();
-        // The smaller run may have another witness, which needs still less.
+        // The smaller run may have a different counterexample that needs even fewer operations.
         if accept_first_smaller(search, candidates)?.is_none_or(|index| index == 0) {
             return Ok(());
         }
     }
 }
 
-/// Where what is near the witness is not enough, it takes a load, but seldom all of it: a part of the writes, spread over the whole run. That
-/// gives another witness, which may need less. Only final reads can show it then.
+/// Tries a fraction of the writes, spread over the whole run.
+///
+/// If the operations near the counterexample are not enough, the failure needs background load, but rarely the full
+/// load. The thinned run has a different counterexample, which may need fewer operations. Only the final reads can
+/// detect the anomaly in such a run.
 pub(super) fn thin_out_writes(search: &mut Search<'_>) -> Result<(), NoRedis> {
     while all_op_positions(search.plan()).len() > EXTRA_OP_COUNTS[2]
         && !Neighborhood::new(search).pinned_plan.finale.is_empty()
@@ -163,7 +176,7 @@ pub(super) fn thin_out_writes(search: &mut Search<'_>) -> Result<(), NoRedis> {
     Ok(())
 }
 
-/// Each suspect alone, with all operations.
+/// Tries each suspect fault alone, with all operations.
 pub(super) fn try_single_faults(search: &mut Search<'_>) -> Result<(), NoRedis> {
     if search.plan().schedule.len() < 2 {
         return Ok(());
@@ -175,7 +188,7 @@ pub(super) fn try_single_faults(search: &mut Search<'_>) -> Result<(), NoRedis> 
     accept_first_smaller(search, candidates).map(drop)
 }
 
-/// The two nearest faults, the four nearest, and so on.
+/// Tries the 2 faults nearest to the counterexample, then the nearest 4, and so on.
 pub(super) fn try_nearest_faults(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let neighborhood = Neighborhood::new(search);
     let (minimal_plan, full_plan) = (neighborhood.build_plan(search, 0), neighborhood.build_plan(search, usize::MAX));
@@ -185,7 +198,8 @@ pub(super) fn try_nearest_faults(search: &mut Search<'_>) -> Result<(), NoRedis>
     accept_first_smaller(search, candidates).map(drop)
 }
 
-/// Goes on with the first that is smaller and shows the same.
+/// Accepts the first candidate that is smaller than the current plan and reproduces the failure. Returns its index
+/// among the smaller candidates.
 fn accept_first_smaller(search: &mut Search<'_>, candidates: Vec<Plan>) -> Result<Option<usize>, NoRedis> {
     let size = |plan: &Plan| plan.schedule.len() + all_op_positions(plan).len();
     let (workload, current_size) = (search.workload(), size(search.plan()));
@@ -193,20 +207,23 @@ fn accept_first_smaller(search: &mut Search<'_>, candidates: Vec<Plan>) -> Resul
     search.try_candidates(truncated_plans.filter(|plan| size(plan) < current_size))
 }
 
+/// Shifts the plan's operations and faults earlier, to the start of the main phase.
 fn shift_to_start(search: &Search<'_>, plan: &Plan) -> Plan {
     let invocation_times = plan.scripts.iter().flatten().map(|planned| planned.at_ms);
     let first_ms = plan.schedule.iter().map(|step| step.at_ms).chain(invocation_times).min().unwrap_or(0);
-    // In whole seconds: what a server does every second comes at the same place then.
+    // Shift by whole seconds, so that events keep their phase relative to a server's once-per-second tasks.
     let shift_ms = first_ms.saturating_sub(plan.start_ms) / MAX_LEAD_MS * MAX_LEAD_MS;
     shift_earlier(plan, first_ms, shift_ms, search.workload())
 }
 
-/// The operations of the smallest run so far, as its witness sees them.
+/// The operations of the smallest run so far, ranked by their distance from the counterexample.
 struct Neighborhood {
-    /// With everything at the time that it had, and nothing after the witness.
+    /// The plan with all events pinned to their recorded times. The plan ends after the counterexample unless the final
+    /// reads are needed.
     pinned_plan: Plan,
     counterexample: BTreeSet<OpPosition>,
-    /// The nearest first: those on its keys, then by time.
+    /// The remaining operations, nearest first. Operations on the counterexample's keys come first, and ties are
+    /// ordered by distance in time.
     other_ops: Vec<OpPosition>,
 }
 
@@ -242,12 +259,13 @@ impl Neighborhood {
         Neighborhood { pinned_plan, counterexample, other_ops }
     }
 
-    /// With the witness, and so many others.
+    /// Returns a plan with the counterexample and the nearest `extra_count` additional operations.
     fn build_plan(&self, search: &Search<'_>, extra_count: usize) -> Plan {
         let retained_ops: BTreeSet<OpPosition> =
             self.counterexample.iter().chain(self.other_ops.iter().take(extra_count)).copied().collect();
         let mut plan = retain_operations(search, &self.pinned_plan, &retained_ops);
-        // A client's first transaction is late by its handshake. With a client for each, all are, and their steps meet as they did.
+        // The connection handshake delays a client's first transaction. Giving each transaction its own client delays
+        // all transactions equally, so their steps interleave as before.
         if retained_ops.len() <= MAX_CLIENTS
             && plan.scripts.iter().flatten().any(|planned| accessed_keys(&planned.op).count() > 1)
         {
@@ -257,7 +275,8 @@ impl Neighborhood {
     }
 }
 
-/// No operation proves that a node is stuck. What was asked last before it fell silent shows when that began.
+/// Returns the last operation that was invoked before a stuck node stopped responding. No single operation proves that
+/// a node is stuck, but this operation marks when the problem began.
 fn last_op_before_stall(search: &Search<'_>, pinned_plan: &Plan) -> BTreeSet<OpPosition> {
     let last_response_ms = search.trial.results.stuck.iter().filter_map(|stuck| stuck.last_answer_ms).min();
     let is_before = |(client, index): &OpPosition| {
@@ -266,7 +285,7 @@ fn last_op_before_stall(search: &Search<'_>, pinned_plan: &Plan) -> BTreeSet<OpP
     all_op_positions(pinned_plan).into_iter().rfind(is_before).into_iter().collect()
 }
 
-/// Its own, or those of the steps of a transaction.
+/// Returns the key of an operation, or the keys of a transaction's steps.
 fn accessed_keys(op: &Op) -> impl Iterator<Item = &str> {
     op.key.as_deref().into_iter().chain(op.args.iter().filter_map(|step| step[1].as_str()))
 }

@@ -1,13 +1,15 @@
-//! Delta debugging: chunks of a list are left out, in sizes that halve, until no single item can be.
-//! Source: Zeller & Hildebrandt, "Simplifying and isolating failure-inducing input", IEEE TSE 28(2), 2002. Of the two
-//! kinds of candidates there only the complements are tried: the passes begin with the guess that evidence gives.
+//! Delta debugging: removes chunks of a list, halving the chunk size until no single item can be removed.
+//!
+//! Source: Zeller & Hildebrandt, "Simplifying and isolating failure-inducing input", IEEE TSE 28(2), 2002. The paper
+//! tries both subsets and their complements. This implementation tries only the complements, because the shrinking
+//! passes begin with a guess based on the evidence.
 
 use super::Search;
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
-/// Leaves out as many of the plan's `list_items` as it can; `remove_items` is the plan without some of them. At the end
-/// none of them can be left out alone.
+/// Removes as many of the plan's `list_items` as possible. `remove_items` returns the plan with the given items
+/// removed. On return, no single remaining item can be removed.
 pub(super) fn ddmin<T: Sync>(
     search: &mut Search<'_>,
     list_items: impl Fn(&Plan) -> Vec<T>,
@@ -16,13 +18,13 @@ pub(super) fn ddmin<T: Sync>(
     let mut chunk_size = list_items(search.plan()).len();
     while chunk_size > 0 {
         let removed_any = remove_chunks(search, chunk_size, &list_items, &remove_items)?;
-        // What one removal makes possible may lie before it: single items are tried until none of them goes.
+        // A removal can make an earlier item removable, so repeat the single-item sweep until it removes nothing.
         chunk_size = if chunk_size == 1 && removed_any { 1 } else { chunk_size / 2 };
     }
     Ok(())
 }
 
-/// Tries every chunk of `chunk_size` items once, from the first to the last; says whether any could be left out.
+/// Tries to remove each chunk of `chunk_size` items once, from first to last. Returns whether any chunk was removed.
 fn remove_chunks<T: Sync>(
     search: &mut Search<'_>,
     chunk_size: usize,

@@ -1,5 +1,8 @@
-//! A write that a fault delayed, and that overwrote what was acknowledged meanwhile. No witness names it, and it meets the fault at the right
-//! moment only because others had kept it waiting. So one run tries it at many times before that fault, each on a key of its own.
+//! Shrinks failures in which a fault delays a write, and the delayed write overwrites later acknowledged writes.
+//!
+//! The counterexample does not include the delayed write. That write coincides with the fault only because other
+//! operations made it wait. This pass therefore issues copies of the write at many times before the fault, all in one
+//! run, each on a separate key.
 
 use std::time::Duration;
 
@@ -13,17 +16,19 @@ use super::{Search, around};
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
-/// How many times are tried.
+/// The number of copies of the delayed write. Each copy has a different start time.
 const COPY_COUNT: u64 = 12;
 
-/// So many later writes are kept: to overwrite one alone may change no count.
+/// The number of later writes to keep. Overwriting a single write may not change a count.
 const MAX_LATER_WRITES: usize = 2;
 
-/// A witness of so few operations is tried as it is.
+/// This pass skips counterexamples with at most this many operations.
 const MAX_SMALL_COUNTEREXAMPLE_OPS: usize = 4;
 
-/// Tries the slowest write of the witness's key during which a fault began, with that fault and the last writes that were acknowledged
-/// while it lasted. Half of the fault comes first: a server may drop a request whose client has given up.
+/// Tries the slowest write on the counterexample's key that was in flight when a fault began. The candidate also
+/// contains that fault and the last writes that were acknowledged during the fault.
+///
+/// The fault is first tried at half its duration, because a server may drop a request whose client has timed out.
 pub(super) fn try_delayed_writes(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let op_count = all_op_positions(search.plan()).len();
     let candidates: Vec<Plan> =
@@ -34,14 +39,14 @@ pub(super) fn try_delayed_writes(search: &mut Search<'_>) -> Result<(), NoRedis>
     Ok(())
 }
 
-/// A write as it ran.
+/// A planned write and its recorded outcome.
 struct RecordedWrite<'p> {
     planned: &'p Planned,
     ended_ms: u64,
     is_acknowledged: bool,
 }
 
-/// With the first of so many parts of the fault.
+/// Builds a plan with copies of the delayed write, in which the fault's duration is divided by `duration_divisor`.
 fn plan_with_copies(search: &Search<'_>, duration_divisor: u64) -> Option<Plan> {
     let evidence =
         earliest_evidence(search).filter(|evidence| evidence.operations.len() > MAX_SMALL_COUNTEREXAMPLE_OPS)?;
@@ -85,7 +90,7 @@ fn plan_with_copies(search: &Search<'_>, duration_divisor: u64) -> Option<Plan> 
     Some(truncate_plan(&candidate, end_ms(&candidate), workload))
 }
 
-/// The write that took longest of those during which a fault began, and the last such fault.
+/// Returns the slowest write that was in flight when a fault began, and the last fault that began during that write.
 fn find_slowest_write<'p>(writes: &[RecordedWrite<'p>], schedule: &'p [Step]) -> Option<(&'p Planned, &'p Step)> {
     let interrupted_writes = writes.iter().filter_map(|write| {
         let begins_during_write = |step: &&Step| {

@@ -1,5 +1,7 @@
-//! What it takes of a shrunk run: the run without each fault, with usual disks, with a shorter fault, and with a message let through that a cut
-//! took.
+//! Experiments that determine which conditions a shrunk run needs in order to fail.
+//!
+//! The experiments remove each fault, use the default disks, shorten a fault, or deliver a message that a partition
+//! blocked.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,17 +15,18 @@ use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
-/// Faults that are looked at, and messages that are let through: a run that was cut down has fewer.
+/// The maximum number of faults to examine. A shrunk run normally has fewer.
 const MAX_FAULTS: usize = 8;
+/// The maximum number of blocked messages to let through for each fault.
 const MAX_MESSAGES: usize = 6;
 
-/// The length from which on a fault matters is looked for in so many steps, each half of the one before.
+/// The maximum number of bisection steps in the search for the shortest fault that causes the failure.
 const MAX_BISECTION_STEPS: u32 = 6;
 
-/// Lengths are tried in multiples of this.
+/// Fault durations are tried in multiples of this value.
 const DURATION_GRANULARITY_MS: u64 = 10;
 
-/// Makes them, as far as the budget goes.
+/// Runs as many experiments as the budget allows.
 pub(super) fn run_experiments(search: &Search<'_>) -> Result<Vec<Experiment>, NoRedis> {
     let plan = search.plan();
     let fault_removals =
@@ -48,7 +51,8 @@ fn without_fault(plan: &Plan, step: &Step) -> Plan {
     plan
 }
 
-/// The longest that it may last without showing the anomaly, and the shortest that shows it, as far as halving finds them.
+/// Bisects the fault's duration. Returns the experiments for the longest tested duration without the anomaly and the
+/// shortest tested duration with the anomaly.
 fn bisect_duration(search: &Search<'_>, step: &Step) -> Result<Vec<Experiment>, NoRedis> {
     let (mut low_ms, mut high_ms) = (0_u64, step.lasts_ms.min(search.plan().length_ms.saturating_sub(step.at_ms)));
     let mut bound_experiments = [None, None];
@@ -69,8 +73,8 @@ fn bisect_duration(search: &Search<'_>, step: &Step) -> Result<Vec<Experiment>, 
     Ok(bound_experiments.into_iter().flatten().collect())
 }
 
-/// For each link that a cut closes, the run in which it closes only when the first message has passed that it took there and that is about
-/// what the operations are about.
+/// Returns a variation for each link that a partition blocks. In each variation, the link stays open until the first
+/// blocked message that mentions an operation's key or argument has been delivered.
 #[deny(clippy::wildcard_enum_match_arm)]
 fn message_delivery_variations(trial: &Trial, step: &Step) -> Vec<Variation> {
     let plan = &trial.case.plan;
@@ -98,7 +102,7 @@ fn message_delivery_variations(trial: &Trial, step: &Step) -> Vec<Variation> {
     for (message, content) in trial.recording.contents.pair_with_prefixes(&record.messages) {
         let [from, to] = [message.from, message.to].map(|host| &*record.hosts[usize::from(host)]);
         let sent_ms = message.time_ns / 1_000_000;
-        // What is under way when a cut begins is lost with it, or waits.
+        // A message that is in flight when a partition begins is also dropped or held.
         let due_ms = sent_ms + latency_ms(plan, [from, to]);
         let is_blocked = due_ms >= step.at_ms && sent_ms < step.ends_ms() && step.fault.blocks(&impact.hosts, from, to);
         let mentions_operation =
@@ -126,7 +130,8 @@ fn latency_ms(plan: &Plan, link: [&str; 2]) -> u64 {
     latency.map_or(plan.tick_ms, |latency| latency.ms)
 }
 
-/// What operations are about: their objects and their arguments. A single letter stands in every message.
+/// Returns the keys and arguments of the plan's operations. Single characters are excluded because they occur in every
+/// message.
 fn operation_terms(plan: &Plan) -> BTreeSet<&str> {
     let operations = plan.scripts.iter().flatten().map(|planned| &planned.op);
     operations
@@ -135,7 +140,7 @@ fn operation_terms(plan: &Plan) -> BTreeSet<&str> {
         .collect()
 }
 
-/// The plan in which a cut closes one of its links later than the others.
+/// Returns a plan in which the partition blocks `link` starting at `from_ms`, later than its other links.
 fn with_link_blocked_later(
     trial: &Trial,
     step: &Step,

@@ -1,5 +1,7 @@
-//! Guesses that make all later runs cheap when one of them is right: the operations that the evidence names, with few of the faults around
-//! them, in a run that ends when these have.
+//! Heuristic candidates that make all later runs cheap if they reproduce the failure.
+//!
+//! A candidate contains the operations in the evidence and a few nearby faults, and ends as soon as they have
+//! completed.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -14,28 +16,29 @@ use super::passes::{
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
-/// Of a run with many contradictions of the kind, so many are looked at: by one of them it may be easier to see than by the first.
+/// The maximum number of counterexamples to try. A later counterexample may be easier to reproduce than the first.
 const MAX_COUNTEREXAMPLES: usize = 4;
 
-/// So many faults are tried with each, the nearest first.
+/// The maximum number of faults to try with each counterexample, nearest first.
 const MAX_NEAREST_FAULTS: usize = 4;
 
-/// What was asked so shortly before is tried with them.
+/// The time windows before the counterexample whose operations are tried together with it.
 const LOOKBACK_WINDOWS_MS: [u64; 2] = [1000, 5000];
 
-/// Tries the operations of the evidence alone, without any fault, with each of the nearest, with pairs of these, and with all; then with the
-/// operations before them.
+/// Tries only the operations in the evidence: with no faults, with each nearby fault, with pairs of nearby faults, and
+/// with all faults. Then also tries adding the preceding operations.
 pub(super) fn try_counterexample_only(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let mut counterexamples: Vec<BTreeSet<OpPosition>> = matching_evidence(search)
         .take(MAX_COUNTEREXAMPLES)
         .map(|evidence| evidence_op_positions(search, evidence))
         .collect();
-    // Nodes that do not come back may do so without being asked anything.
+    // Nodes may fail to recover even if they receive no requests.
     counterexamples.extend(counterexamples.is_empty().then(BTreeSet::new));
     counterexamples.dedup();
     let pinned_plan = pin_to_recorded_times(search);
     let mut candidates = Vec::new();
-    // A fault that waited for a sync, or for a message, may meet another one now, and the same harm.
+    // Also try the unpinned form of a fault that waited for a sync or a message. A different event may trigger the
+    // fault now and cause the same failure.
     let original_schedule = &search.plan().schedule;
     let mut add_candidate = |plan: &Plan, schedule: &[&Step]| {
         candidates.push(with_schedule(plan, schedule));
@@ -51,7 +54,7 @@ pub(super) fn try_counterexample_only(search: &mut Search<'_>) -> Result<(), NoR
         counterexamples.iter().map(|counterexample| retain_operations(search, &pinned_plan, counterexample)).collect();
     let first_plan = &plans[0];
     add_candidate(first_plan, &[]);
-    // What else happened to the same objects may have led there.
+    // Other operations on the same keys may have contributed to the failure.
     let same_key_plan = retain_operations(search, &pinned_plan, &ops_on_same_keys(&pinned_plan, &counterexamples[0]));
     add_candidate(&same_key_plan, &[]);
     add_candidate(&same_key_plan, &faults_by_distance(search, &same_key_plan));
@@ -86,7 +89,7 @@ pub(super) fn try_counterexample_only(search: &mut Search<'_>) -> Result<(), NoR
     Ok(())
 }
 
-/// The plan with no operations but these.
+/// Returns `plan` with only the operations in `retained_ops`.
 pub(super) fn retain_operations(search: &Search<'_>, plan: &Plan, retained_ops: &BTreeSet<OpPosition>) -> Plan {
     let removed_ops: Vec<OpPosition> =
         all_op_positions(plan).into_iter().filter(|position| !retained_ops.contains(position)).collect();
@@ -115,14 +118,14 @@ pub(super) fn with_schedule(plan: &Plan, schedule: &[&Step]) -> Plan {
     Plan { schedule, ..plan.clone() }
 }
 
-/// When every fault is healed and every operation answered, or given up.
+/// Returns the time by which every fault has healed and every operation has completed or timed out.
 pub(super) fn end_ms(plan: &Plan) -> u64 {
     let op_deadlines = plan.scripts.iter().flatten().map(|planned| planned.at_ms + plan.deadline_ms);
     let end_times = plan.schedule.iter().map(Step::ends_ms).chain(op_deadlines);
     end_times.max().unwrap_or(0).clamp(plan.start_ms + 1, plan.length_ms)
 }
 
-/// The faults that hit something, those first that were there when one of the plan's operations was asked, or nearly.
+/// Returns the faults that had an effect, sorted by their distance in time from the nearest invocation in the plan.
 pub(super) fn faults_by_distance<'p>(search: &Search<'_>, plan: &'p Plan) -> Vec<&'p Step> {
     let invocation_times: Vec<u64> = plan.scripts.iter().flatten().map(|planned| planned.at_ms).collect();
     let effects = &search.trial.results.effects;

@@ -1,23 +1,24 @@
-//! Shrinking: from a plan that shows an anomaly to a small one that still shows the same.
+//! Shrinks a plan that triggers an anomaly to a small plan that triggers the same anomaly.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | `oracle` | asks which of many candidates is the first to show the signature, several at a time |
-//! | `proof` | rejects candidates that fail only because their final reads were removed |
-//! | `guesses` | the operations of the evidence with the faults around them, and nothing else |
-//! | `around` | the same for real programs, whose runs take seconds |
-//! | `retimed` | the transactions of the evidence at other times |
-//! | `delayed` | a write that a fault delayed, at other times before that fault |
-//! | `together` | one fault in the place of several that overlap |
-//! | `ddmin` | removes what can be removed, in chunks that halve (Zeller & Hildebrandt, IEEE TSE 2002) |
-//! | `passes` | when operations begin, and what can be left out: the end, families of faults, faults, operations, final reads, clients |
-//! | `nodes` | leaving out nodes, sparing them a fault, putting them in one another's places |
-//! | `experiments` | what the smallest run shows without each of its faults, and with less of them |
-//! | `times` | closing gaps, and round numbers |
-//! | `work` | the deterministic cost of a run, which limits the search |
+//! | `oracle` | Runs candidates in parallel and finds the first candidate that reproduces the failure. |
+//! | `proof` | Rejects candidates that fail only because their final reads were removed. |
+//! | `guesses` | Tries only the operations in the evidence and the nearby faults. |
+//! | `around` | Applies similar heuristics to real programs, whose runs take seconds. |
+//! | `retimed` | Tries the transactions in the evidence at different times. |
+//! | `delayed` | Tries a write that a fault delayed at different times before the fault. |
+//! | `together` | Merges overlapping faults into a single fault. |
+//! | `ddmin` | Removes items by delta debugging (Zeller & Hildebrandt, IEEE TSE 2002). |
+//! | `passes` | Pins start times, truncates the run, and removes fault families, faults, operations, final reads and clients. |
+//! | `nodes` | Removes nodes, removes targets from faults, and permutes nodes. |
+//! | `experiments` | Reruns the smallest plan with each fault removed or weakened. |
+//! | `times` | Closes idle gaps and rounds times. |
+//! | `work` | Measures the deterministic cost of a run, which limits the search. |
 //!
-//! The passes are repeated until a whole round of them leaves nothing out. The last passes of that round tried every single
-//! fault and every single operation, so its end is *1-minimal*: without any one of them the anomaly is gone.
+//! The passes are repeated until a full round removes nothing. The last passes of that round try to remove each
+//! individual fault and operation. The result is therefore *1-minimal*: removing any single fault or operation makes
+//! the anomaly disappear.
 
 mod around;
 mod ddmin;
@@ -46,15 +47,15 @@ use crate::simulate::redis_kind::NoRedis;
 use crate::text::count;
 pub(crate) use oracle::Oracle;
 
-/// How to shrink.
+/// The options for shrinking.
 pub struct Options<'a> {
-    /// How many runs at a time; the result does not depend on it.
+    /// The number of runs to execute in parallel. The result does not depend on this value.
     pub jobs: usize,
-    /// How much real time the search may take.
+    /// The maximum wall-clock time for the search.
     pub budget: Duration,
-    /// Asked now and then whether to stop with what there is.
+    /// A callback that is polled during the search. If it returns `true`, the search stops with the best result so far.
     pub stop: &'a (dyn Fn() -> bool + Sync),
-    /// Called after every step: the size so far, and how many runs it took.
+    /// A callback that receives the current plan size and the number of runs so far after each successful step.
     pub progress: &'a (dyn Fn(&Size, usize) + Sync),
 }
 
@@ -75,29 +76,29 @@ pub fn limits(
     }
 }
 
-/// How large a plan is, as far as a reader has to understand it.
+/// The size of a plan, measured by the elements that a reader has to understand.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Size {
-    /// Faults.
+    /// The number of faults.
     pub faults: usize,
-    /// Operations of the clients' scripts.
+    /// The number of operations in the clients' scripts.
     pub operations: usize,
-    /// Operations before the main phase.
+    /// The number of setup operations before the main phase.
     pub setup: usize,
-    /// Final reads, over all nodes.
+    /// The number of final reads across all nodes.
     pub final_reads: usize,
-    /// Clients.
+    /// The number of clients.
     pub clients: usize,
-    /// Distinct keys.
+    /// The number of distinct keys.
     pub keys: usize,
-    /// Nodes.
+    /// The number of nodes.
     pub nodes: usize,
-    /// Length of the main phase.
+    /// The duration of the main phase.
     pub length: Duration,
 }
 
 impl Size {
-    /// The size of `plan`.
+    /// Returns the size of `plan`.
     pub fn from_plan(plan: &Plan) -> Size {
         Size {
             faults: plan.schedule.len(),
@@ -122,7 +123,7 @@ impl Size {
         (!from.is_empty()).then(|| format!("from {} to {}", from.join(" and "), to.join(" and ")))
     }
 
-    /// As programs read it.
+    /// Returns the size as a JSON object for machine-readable output.
     #[doc(hidden)]
     pub fn to_json(&self) -> serde_json::Value {
         serde_json::json!({
@@ -133,26 +134,26 @@ impl Size {
     }
 }
 
-/// Where a search ended.
+/// The result of shrinking.
 #[derive(Clone, Debug)]
 pub struct Shrunk {
-    /// The smallest run that was found.
+    /// The smallest failing run that the search found.
     pub trial: Trial,
-    /// What it shows, as the first run did.
+    /// The signature of the failure, which is the same as in the original run.
     pub signature: Signature,
-    /// Whether it is known that no single fault or operation can be left out.
+    /// Whether the search confirmed that no single fault or operation can be removed.
     pub is_minimal: bool,
-    /// How many runs the search took.
+    /// The number of runs that the search performed.
     pub runs: usize,
 }
 
-/// Why there is nothing to show for a search.
+/// An error that prevented shrinking from producing a result.
 #[derive(Debug, thiserror::Error)]
 pub enum ShrinkError {
-    /// A run could not be made.
+    /// A run could not be executed.
     #[error(transparent)]
     NoRedis(#[from] NoRedis),
-    /// Two runs of the result differ.
+    /// Two runs of the shrunk plan produced different digests.
     #[error(
         "the system is not deterministic: two runs of the shrunk plan first differ at line {}{}\n{NONDETERMINISM_HINT}",
         .0.line, .0.describe("first run", "second run")
@@ -160,11 +161,12 @@ pub enum ShrinkError {
     Differs(Box<Difference>),
 }
 
-/// What makes runs of one plan differ.
+/// The hint that lists common causes of nondeterminism.
 const NONDETERMINISM_HINT: &str = "Common causes are the real clock, host files, unseeded random numbers, `HashMap` iteration order, threads, \
      `tokio::spawn`, and `tokio::select!` without `biased`.";
 
-/// Shrinks the plan of `trial`, which shows `signature`. The result was run twice more, with the same digest.
+/// Shrinks the plan of `trial`, which must fail with `signature`. The result is run two more times to confirm that its
+/// digest is stable.
 pub fn shrink(trial: Trial, signature: &Signature, options: &Options<'_>) -> Result<Shrunk, ShrinkError> {
     shrink_within(trial, signature, options, u64::MAX)
 }
@@ -196,7 +198,8 @@ pub fn shrink_within(
         if rerun.results.digest != search.trial.results.digest {
             let [first_transcript, second_transcript] =
                 [&search.trial, &rerun].map(|trial| transcript(&trial.recording));
-            // a digest holds more than a transcript, which is for people
+            // The digest covers more than the human-readable transcript, so the transcripts can be equal even though
+            // the digests differ.
             let digest = |trial: &Trial| Some(format!("digest {}", trial.results.digest));
             let difference = Difference::first(&first_transcript, &second_transcript).unwrap_or_else(|| Difference {
                 line: first_transcript.lines().count(),
@@ -211,7 +214,8 @@ pub fn shrink_within(
     Ok(Shrunk { trial: search.trial, signature: signature.clone(), is_minimal, runs })
 }
 
-/// A run with what it takes: the experiments that a search ends with. They depend on the run alone.
+/// Returns `trial` with the results of the experiments that normally end a search. The experiments depend only on the
+/// run.
 pub fn with_experiments(trial: Trial, signature: &Signature) -> Result<Trial, NoRedis> {
     let options = Options { jobs: 1, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
     let oracle = Oracle::new(&trial, signature.clone(), &options, u64::MAX);
@@ -220,7 +224,7 @@ pub fn with_experiments(trial: Trial, signature: &Signature) -> Result<Trial, No
     Ok(search.trial)
 }
 
-/// A search under way: the smallest run so far, and whom to ask.
+/// The state of a search: the smallest failing run so far, and the oracle that tests candidates.
 struct Search<'a> {
     trial: Trial,
     oracle: Oracle<'a>,
@@ -235,7 +239,7 @@ impl Search<'_> {
         &self.trial.case.plan
     }
 
-    /// Goes on with the first of `candidates` that still shows the signature, and returns its place.
+    /// Accepts the first of `candidates` that reproduces the failure, and returns its index.
     fn try_candidates(&mut self, candidates: impl Iterator<Item = Plan> + Send) -> Result<Option<usize>, NoRedis> {
         let Some((index, trial)) = self.oracle.find_first_failing(candidates)? else { return Ok(None) };
         self.trial = trial;

@@ -1,4 +1,6 @@
-//! Leaving out nodes, and with a node its links, its place in every fault, and what is asked of it; and putting nodes in one another's places.
+//! Shrinking passes that remove or permute nodes.
+//!
+//! Removing a node also removes its links, its role in every fault, and the requests that are sent to it.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +12,12 @@ use super::ddmin::ddmin;
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
-/// Below three nodes a quorum is everybody, which is another system; one that stands on Redis has no quorums.
+/// The minimum cluster size for systems that use quorums. With fewer than three nodes, a quorum includes every node,
+/// which changes the system's behavior. Systems that are backed by Redis have no quorums.
 const MIN_NODES_WITH_QUORUMS: usize = 3;
 
-/// Leaves out nodes, from the last to the first, each with what is asked of it or, if that is needed, asking another.
+/// Tries to remove each node, from last to first. The node's requests are dropped, or sent to another node if the
+/// failure needs them.
 pub(super) fn drop_nodes(search: &mut Search<'_>) -> Result<(), NoRedis> {
     loop {
         let plan = search.plan().clone();
@@ -32,7 +36,8 @@ pub(super) fn drop_nodes(search: &mut Search<'_>) -> Result<(), NoRedis> {
     }
 }
 
-/// Spares hosts of the faults that hit several: of a crash of all, that of one worker may be what does the harm.
+/// Removes targets from faults that affect several hosts. For example, when all hosts crash, the crash of a single
+/// worker may be enough to cause the failure.
 pub(super) fn remove_fault_targets(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let removable_targets = |step: &Step| -> Vec<(u32, Target)> {
         let targets = step.fault.targets();
@@ -51,7 +56,7 @@ pub(super) fn remove_fault_targets(search: &mut Search<'_>) -> Result<(), NoRedi
     ddmin(search, |plan| plan.schedule.iter().flat_map(removable_targets).collect(), without_targets)
 }
 
-/// The nodes as they are, and up to five other orders of them: of three nodes these are all.
+/// Returns the original node order and up to five permutations. For three nodes, the result contains every permutation.
 pub(super) fn node_permutations(nodes: &[String]) -> Vec<Vec<String>> {
     let rotations =
         |nodes: Vec<String>| (0..nodes.len().min(3)).map(move |offset| [&nodes[offset..], &nodes[..offset]].concat());
@@ -59,7 +64,7 @@ pub(super) fn node_permutations(nodes: &[String]) -> Vec<Vec<String>> {
     rotations(nodes.to_vec()).chain(reversed_rotations.into_iter().flatten()).collect()
 }
 
-/// The plan in which what happens to a node, and what it is asked, is for the one that has its place in `order`.
+/// Returns a plan in which each node's faults and requests go to the node at the same index in `order`.
 pub(super) fn permute_nodes(plan: &Plan, order: &[String]) -> Plan {
     let names: RenameMap<'_> = plan.nodes.iter().zip(order).collect();
     let mut permuted_plan = plan.clone();
@@ -68,7 +73,7 @@ pub(super) fn permute_nodes(plan: &Plan, order: &[String]) -> Plan {
     permuted_plan
 }
 
-/// The new names, by the old ones.
+/// A map from old node names to new node names.
 type RenameMap<'n> = BTreeMap<&'n String, &'n String>;
 
 fn rename(name: &mut String, names: &RenameMap<'_>) {
@@ -91,7 +96,7 @@ fn rename_fault_nodes(fault: &Fault, names: &RenameMap<'_>) -> Fault {
     serde_json::from_value(value).expect("only node names changed")
 }
 
-/// The plan without `node` and without what is asked of it.
+/// Returns the plan without `node` and without the requests that are sent to it.
 fn without_node(plan: &Plan, node: &str) -> Plan {
     let mut plan = plan.clone();
     plan.nodes.retain(|name| name != node);
@@ -104,7 +109,7 @@ fn without_node(plan: &Plan, node: &str) -> Plan {
     plan
 }
 
-/// The plan without `node`; another node is asked in its place.
+/// Returns the plan without `node`, with its requests sent to another node.
 fn without_node_reassigning_requests(plan: &Plan, node: &str) -> Plan {
     let mut plan = plan.clone();
     let replacement = plan.nodes.iter().find(|name| *name != node).expect("the last node is never removed").clone();
@@ -118,8 +123,8 @@ fn without_node_reassigning_requests(plan: &Plan, node: &str) -> Plan {
     without_node(&plan, node)
 }
 
-/// The step without `node`, if it then still is about anything. Faults are seen as data, so that a new kind of fault needs
-/// no line here unless it names hosts in pairs.
+/// Returns the step without `node`, or `None` if the fault no longer affects any host. The fault is edited as JSON, so
+/// a new kind of fault needs no code here unless it lists hosts in pairs.
 fn remove_node_from_step(step: &Step, node: &str) -> Option<Step> {
     let mut fault = step.fault.clone();
     if let Fault::CutLinks { links, .. } = &mut fault {
@@ -130,7 +135,8 @@ fn remove_node_from_step(step: &Step, node: &str) -> Option<Step> {
     (!fault.is_noop()).then_some(Step { fault, ..step.clone() })
 }
 
-/// `None` if nothing is left: the name itself, a list of nothing but it, an object with such a field.
+/// Removes `node` from a JSON value. Returns `None` if the value is the node's name, an array that becomes empty, or an
+/// object with a field that is removed entirely.
 fn remove_node_from_json(value: Value, node: &str) -> Option<Value> {
     match value {
         Value::String(name) if name == node => None,

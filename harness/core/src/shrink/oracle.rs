@@ -18,13 +18,13 @@ use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::simulate::{ProgramError, SimulationError};
 
-/// A time budget reserves this many runs for the final determinism check.
+/// The number of runs that a time budget reserves for the final determinism check.
 const DETERMINISM_CHECK_RUNS: u32 = 2;
 
-/// A time budget reserves this many runs for the experiments.
+/// The number of runs that a time budget reserves for the experiments.
 const RESERVED_EXPERIMENT_RUNS: u32 = 8;
 
-/// A plan with one change, and the id of the fault that was changed.
+/// An experiment to run: the ID of the changed fault (if any), the change, and the resulting plan.
 pub(super) type Variation = (Option<u32>, Change, Plan);
 
 /// Runs candidates until the time budget or the work limit is reached.
@@ -35,7 +35,7 @@ pub(crate) struct Oracle<'a> {
     /// Whether the original run was conclusive, in which case the search accepts only conclusive runs. See [`proof`].
     must_be_conclusive: bool,
     options: &'a Options<'a>,
-    /// The limit on the search, in the units of [`work::run_cost`]. The experiments may use half as much again.
+    /// The work limit for the search, in the units of [`work::run_cost`]. The experiments may exceed this limit by 50%.
     max_work: u64,
     start_time: Instant,
     state: Mutex<State>,
@@ -45,7 +45,7 @@ pub(crate) struct Oracle<'a> {
 struct State {
     runs: usize,
     work: u64,
-    /// The real time that the smallest failing run took.
+    /// The wall-clock duration of the smallest failing run.
     run_duration: Duration,
     is_exhausted: bool,
     /// The digests of the plans that do not reproduce the failure. Every round of passes proposes many of them again.
@@ -66,7 +66,8 @@ struct Attempt {
     digest: [u8; 32],
     work: u64,
     duration: Duration,
-    /// `None` if the programs did not start, which can happen with fewer nodes or a shorter startup time.
+    /// The verdict, or `None` if the programs did not start. Programs can fail to start with fewer nodes or a shorter
+    /// startup time.
     verdict: Option<Overall>,
     /// The run, if it reproduces the failure.
     failing_trial: Option<Trial>,
@@ -77,7 +78,7 @@ struct Batch<'p> {
     plans: &'p mut (dyn Iterator<Item = (usize, Plan)> + Send),
     /// The digests of the plans that were started.
     started_digests: BTreeSet<[u8; 32]>,
-    /// The results by the index of their plan.
+    /// The results, keyed by plan index.
     results: BTreeMap<usize, Result<Attempt, SimulationError>>,
     work: u64,
     is_decided: bool,
@@ -150,7 +151,7 @@ impl<'a> Oracle<'a> {
         Ok(attempts)
     }
 
-    /// Takes plans in order until the batch is decided. All earlier plans have been started by then, so none is missed.
+    /// Runs plans in order until the batch is decided. All earlier plans have started by then, so no plan is missed.
     fn run_worker(&self, batch: &Mutex<Batch<'_>>, purpose: Purpose, max_work: u64) {
         let is_search = purpose == Purpose::Search;
         loop {
@@ -200,7 +201,7 @@ impl<'a> Oracle<'a> {
         self.state.lock().expect("no worker panics")
     }
 
-    /// Returns whether the time budget allows this many more runs like the smallest failing run.
+    /// Returns whether the time budget allows `runs` more runs that each take as long as the smallest failing run.
     fn has_time_for(&self, runs: u32) -> bool {
         let run_duration = self.state().run_duration;
         self.start_time.elapsed() + runs * run_duration < self.options.budget && !(self.options.stop)()
@@ -225,7 +226,7 @@ impl<'a> Oracle<'a> {
         self.state().is_exhausted
     }
 
-    /// Returns the number of runs so far, without the parallel runs whose results were discarded.
+    /// Returns the number of runs so far, excluding parallel runs whose results were discarded.
     pub(crate) fn runs(&self) -> usize {
         self.state().runs
     }

@@ -1,4 +1,4 @@
-//! The passes: what can be left out of a plan, from what costs a run most to what costs it least.
+//! The shrinking passes. The passes remove the most expensive parts of a plan first.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,15 +11,15 @@ use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
-/// A pass tries candidates and goes on with those that still show the signature.
+/// A shrinking pass, which tries candidates and accepts those that reproduce the failure.
 type Pass = fn(&mut Search<'_>) -> Result<(), NoRedis>;
 
-/// In the order in which they are done.
+/// The passes for simulated systems, in execution order.
 pub(super) const PASSES: &[Pass] = &[
     guesses::try_counterexample_only,
     pin_start_times,
     trim_end,
-    // Each later run is shorter then. Where clients ask all the time, there are none.
+    // Closing gaps makes every later run shorter. A plan with continuous requests has no gaps.
     times::close_gaps,
     remove_fault_families,
     remove_faults,
@@ -31,18 +31,19 @@ pub(super) const PASSES: &[Pass] = &[
     nodes::drop_nodes,
     times::close_gaps,
     times::round_times,
-    // With other times fewer may do, and that none can be left out is to be known of the plan that is the last.
+    // The changed times may make more faults and operations removable, and minimality must hold for the final plan.
     remove_faults,
     remove_operations,
 ];
 
-/// The same where runs take seconds, and the budget ends before the passes do: what a reader gains most by comes first.
+/// The passes for real programs. Their runs take seconds and the budget usually expires first, so the passes that help
+/// a reader most come first.
 pub(super) const PROGRAM_PASSES: &[Pass] = &[
     around::try_short_runs,
     retimed::try_retimed_transactions,
     delayed::try_delayed_writes,
     around::try_prefix,
-    // Most findings take no more.
+    // Most failures need only one fault.
     around::try_single_faults,
     around::try_fault_windows,
     around::try_nearest_operations,
@@ -66,10 +67,10 @@ pub(super) const PROGRAM_PASSES: &[Pass] = &[
     remove_operations,
 ];
 
-/// Lengths are cut to a multiple of this.
+/// The main phase is truncated to a multiple of this duration.
 const LENGTH_UNIT_MS: u64 = 100;
 
-/// Has every fault and every operation begin when it did in the run, and leaves out the operations that never did.
+/// Pins every fault and operation to its recorded start time, and removes the operations that never started.
 fn pin_start_times(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let started_ops: BTreeSet<OpPosition> = invoked_op_positions(&search.trial).into_values().collect();
     let unstarted_ops: Vec<OpPosition> =
@@ -81,8 +82,11 @@ fn pin_start_times(search: &mut Search<'_>) -> Result<(), NoRedis> {
     Ok(())
 }
 
-/// The plan in which everything begins when it did in its run. An operation that had to wait for its client would come earlier without the
-/// operations before it, and meet others than it met; a fault that waited for a sync would meet another one.
+/// Returns a plan in which every fault and operation starts at its recorded time.
+///
+/// Without pinning, an operation that waited for its client would start earlier once preceding operations are removed,
+/// and would overlap with different operations. Likewise, a fault that waited for a sync would be triggered by a
+/// different sync.
 pub(super) fn pin_to_recorded_times(search: &Search<'_>) -> Plan {
     let (mut pinned_plan, positions_by_event) = (search.plan().clone(), invoked_op_positions(&search.trial));
     for step in &mut pinned_plan.schedule {
@@ -98,7 +102,8 @@ pub(super) fn pin_to_recorded_times(search: &Search<'_>) -> Plan {
     pinned_plan
 }
 
-/// Cuts what comes after the anomaly: the final reads and the wait for them, then the end of the main phase.
+/// Removes the part of the run after the anomaly: first the final reads and the quiet period, then the end of the main
+/// phase.
 fn trim_end(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let workload = search.workload();
     let plan = search.plan().clone();
@@ -126,7 +131,7 @@ fn trim_end(search: &mut Search<'_>) -> Result<(), NoRedis> {
     }
 }
 
-/// The plan with a main phase of `length_ms`, and nothing that would begin after it.
+/// Truncates the main phase to `length_ms` and removes the faults and operations that would start after it.
 pub(super) fn truncate_plan(plan: &Plan, length_ms: u64, workload: &Workload) -> Plan {
     let mut plan = Plan { length_ms, ..plan.clone() };
     plan.schedule.retain(|step| step.at_ms < length_ms);
@@ -138,7 +143,7 @@ pub(super) fn truncate_plan(plan: &Plan, length_ms: u64, workload: &Workload) ->
     plan
 }
 
-/// Leaves out all faults of a family.
+/// Removes entire fault families.
 fn remove_fault_families(search: &mut Search<'_>) -> Result<(), NoRedis> {
     ddmin(
         search,
@@ -200,7 +205,7 @@ fn remove_setup_ops(search: &mut Search<'_>) -> Result<(), NoRedis> {
     )
 }
 
-/// Leaves out final reads, and nodes that they are asked of.
+/// Removes final reads, and reduces the set of nodes that receive them.
 fn remove_final_reads(search: &mut Search<'_>) -> Result<(), NoRedis> {
     ddmin(
         search,
@@ -223,7 +228,7 @@ fn remove_final_reads(search: &mut Search<'_>) -> Result<(), NoRedis> {
     Ok(())
 }
 
-/// Leaves out clients without operations, then lets one client do what two did.
+/// Removes clients that have no operations, then tries to merge pairs of clients.
 fn remove_clients(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let mut without_idle_clients = search.plan().clone();
     without_idle_clients.scripts.retain(|script| !script.is_empty());
@@ -249,10 +254,10 @@ fn merge_clients(plan: &Plan, from: usize, into: usize) -> Plan {
     plan
 }
 
-/// An operation of a plan: its client, and its place in that client's script.
+/// The position of an operation in a plan: the index of its client, and its index in that client's script.
 pub(super) type OpPosition = (usize, usize);
 
-/// All operations in the order of their times.
+/// Returns the positions of all operations, ordered by start time.
 pub(super) fn all_op_positions(plan: &Plan) -> Vec<OpPosition> {
     let mut positions: Vec<OpPosition> = plan
         .scripts
@@ -268,7 +273,8 @@ fn op_at(plan: &Plan, (client, index): OpPosition) -> &Op {
     &plan.scripts[client][index].op
 }
 
-/// The plan without some operations, and without the set-up and the final reads that are then about nothing.
+/// Returns the plan without the given operations, and without the setup operations and final reads that are no longer
+/// relevant.
 pub(super) fn without_operations(plan: &Plan, removed_ops: &[OpPosition], workload: &Workload) -> Plan {
     let removed_ops: BTreeSet<OpPosition> = removed_ops.iter().copied().collect();
     let mut plan = plan.clone();
@@ -283,14 +289,15 @@ pub(super) fn without_operations(plan: &Plan, removed_ops: &[OpPosition], worklo
     plan
 }
 
-/// The set-up and the final reads are what the workload would ask for these scripts, or go: a read that looks for less than
-/// was written would find a loss that is none.
+/// Updates the setup operations and final reads to those that the workload generates for the current scripts, and drops
+/// the rest. A read that checks for fewer values than were written would report a false data loss.
 fn update_setup_and_final_reads(plan: &mut Plan, workload: &Workload) {
     plan.setup = match_operations(&plan.setup, (workload.setup)(&plan.scripts));
     plan.finale = match_operations(&plan.finale, (workload.finale)(&plan.scripts));
 }
 
-/// Those of `old` that are among `new`: the same operation, or else one of the same name and key, which no other stands for.
+/// Returns the operations in `new` that correspond to operations in `old`. An identical operation matches first.
+/// Otherwise, an operation with the same function and key matches if it is not itself in `old`.
 fn match_operations(old: &[Op], mut new: Vec<Op>) -> Vec<Op> {
     let is_similar = |old: &Op, new: &Op| new.f == old.f && new.key == old.key;
     let take_match = |old_op: &Op| {
@@ -305,7 +312,8 @@ fn remove_indices<T>(items: Vec<T>, indices: &[usize]) -> Vec<T> {
     items.into_iter().enumerate().filter(|(index, _)| !indices.contains(index)).map(|(_, item)| item).collect()
 }
 
-/// All evidence for the signature; none if it is no checker's.
+/// Returns all evidence that matches the signature. The iterator is empty if the signature does not come from a
+/// checker.
 pub(super) fn matching_evidence<'s>(search: &'s Search<'_>) -> impl Iterator<Item = &'s Evidence> {
     let signature = search.oracle.signature();
     let all_evidence = search.trial.results.evidence();
@@ -314,11 +322,11 @@ pub(super) fn matching_evidence<'s>(search: &'s Search<'_>) -> impl Iterator<Ite
         .map(|(_, evidence)| evidence)
 }
 
-/// The evidence that was complete first: the fewest faults can have led to it.
+/// Returns the evidence that was complete earliest, because the fewest faults can have contributed to it.
 pub(super) fn earliest_evidence<'s>(search: &'s Search<'_>) -> Option<&'s Evidence> {
     let (events, length_ms) = (&search.trial.recording.history.events, u128::from(search.plan().length_ms));
     let first_final_read = events.iter().find(|event| event.time.as_millis() >= length_ms).map(|event| event.index);
-    // What final reads show was wrong when the other operations were done.
+    // Ignore final reads, because the anomaly that they reveal already existed when the other operations completed.
     let last_main_phase_op = |evidence: &Evidence| {
         evidence.operations.iter().copied().filter(|index| first_final_read.is_none_or(|first| *index < first)).max()
     };
@@ -327,13 +335,13 @@ pub(super) fn earliest_evidence<'s>(search: &'s Search<'_>) -> Option<&'s Eviden
     matching_evidence(search).min_by_key(|evidence| (has_final_read(evidence), last_main_phase_op(evidence)))
 }
 
-/// The operations of the scripts that evidence names.
+/// Returns the positions of the script operations that `evidence` refers to.
 pub(super) fn evidence_op_positions(search: &Search<'_>, evidence: &Evidence) -> BTreeSet<OpPosition> {
     let positions_by_event = invoked_op_positions(&search.trial);
     evidence.operations.iter().filter_map(|index| positions_by_event.get(index).copied()).collect()
 }
 
-/// When the last operation of `evidence` that is no final read ended, in milliseconds.
+/// Returns the end time, in milliseconds, of the last operation in `evidence` that is not a final read.
 fn evidence_end_ms(trial: &Trial, evidence: &Evidence) -> Option<u64> {
     let length_ms = u128::from(trial.case.length_ms);
     let operations = trial.recording.history.operations().ok()?;
@@ -345,7 +353,7 @@ fn evidence_end_ms(trial: &Trial, evidence: &Evidence) -> Option<u64> {
     end_times.max().and_then(|ms| u64::try_from(ms).ok())
 }
 
-/// The operations of the scripts that were invoked, by the index of their invocation.
+/// Returns the positions of the script operations that were invoked, keyed by the history index of the invocation.
 pub(super) fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
     let scripts = &trial.case.scripts;
     let (may_redirect, length_ms) = (trial.case.settings().may_redirect_requests, u128::from(trial.case.length_ms));
@@ -356,7 +364,8 @@ pub(super) fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
         let (Actor::Process(process), Kind::Invoke) = (&event.process, event.kind) else { continue };
         let client = usize::try_from(*process).unwrap_or(usize::MAX) % scripts.len();
         let Some(planned) = scripts[client].get(next_op_index[client]) else { continue };
-        // What is not the next of the script is a read that the script does not hold.
+        // An invocation that does not match the script's next operation is an extra read that is not part of the
+        // script.
         let is_next = event.time.as_millis() >= u128::from(planned.at_ms)
             && (event.node.as_deref() == Some(planned.node.as_str()) || may_be_redirected(event))
             && *event.f == *planned.op.f

@@ -1,5 +1,7 @@
-//! Transactions that met only because others had kept them waiting: without these they need other times. A run of a real server costs
-//! mostly its start, so one run tries hundreds of times, each on keys of its own.
+//! Shrinks failures in which transactions overlapped only because other transactions delayed them.
+//!
+//! Once the other transactions are removed, the remaining transactions need different start times. Startup dominates
+//! the cost of running a real server, so a single run tries many timings, each on separate keys.
 
 use netsplit_runtime::node::dice::labeled_rng;
 use netsplit_workloads::{Op, Planned, Script};
@@ -12,11 +14,13 @@ use super::{Search, around};
 use crate::plan::{CLIENTS, Plan};
 use crate::simulate::redis_kind::NoRedis;
 
-/// How many copies of the witness one run has.
+/// The number of copies of the counterexample in one run.
 const COPY_COUNT: u64 = 150;
 
-/// Tries the transactions of the witness at drawn times, without faults, and with one more append to what one of them has appended to
-/// and another reads, right after its commit.
+/// Tries the counterexample's transactions at random times and without faults.
+///
+/// Each copy has an extra append to a key that one transaction appends to and another reads. The extra append starts
+/// right after the appending transaction commits.
 pub(super) fn try_retimed_transactions(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let plan = search.plan();
     let counterexample_positions =
@@ -38,7 +42,8 @@ pub(super) fn try_retimed_transactions(search: &mut Search<'_>) -> Result<(), No
     Ok(())
 }
 
-/// `None` unless the workload uses transactions of several steps on lists.
+/// Builds a plan with randomly timed copies of the counterexample. Returns `None` unless the workload uses multi-step
+/// transactions on lists.
 fn plan_with_copies(plan: &Plan, counterexample: &[&Planned]) -> Option<Plan> {
     let steps: Vec<&Json> = counterexample.iter().flat_map(|planned| &planned.op.args).collect();
     let max_steps =

@@ -1,4 +1,4 @@
-//! Times that a person can remember: no long gaps in which nothing begins, and round numbers.
+//! Shrinking passes that make a plan's times easy to read by closing long idle gaps and rounding times.
 
 use netsplit_workloads::Workload;
 
@@ -7,21 +7,22 @@ use super::passes::truncate_plan;
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
-/// Gaps are closed in multiples of this, so that what was round stays round.
+/// Gaps are shortened by multiples of this duration, so that round times stay round.
 const GAP_UNIT_MS: u64 = 1000;
 
-/// From the roundest on; each divides the ones before it or is at least as coarse as a tick.
+/// The rounding units, coarsest first. Each unit either divides the preceding units or is at least as coarse as a tick.
 const ROUNDING_UNITS_MS: [u64; 6] = [1000, 500, 100, 50, 20, 10];
 
-/// The latency of a link that does not matter.
+/// The latency that is assigned to links whose latency does not affect the failure.
 const DEFAULT_LATENCY_MS: u64 = 10;
 
-/// Moves everything behind a long gap towards it.
+/// Shortens long idle gaps by shifting all later events earlier.
 pub(super) fn close_gaps(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let workload = search.workload();
     loop {
         let plan = search.plan().clone();
-        // With less time to come up, programs show what is wrong with a cluster that is not formed yet.
+        // Keep the startup time of real programs. With less time, they fail in ways that are specific to a cluster that
+        // has not formed yet.
         let mut event_times = if search.trial.case.settings().needs_startup_time { vec![] } else { vec![0] };
         event_times.push(plan.start_ms);
         event_times.extend(plan.schedule.iter().flat_map(|step| [step.at_ms, step.ends_ms().min(plan.length_ms)]));
@@ -40,7 +41,8 @@ pub(super) fn close_gaps(search: &mut Search<'_>) -> Result<(), NoRedis> {
     }
 }
 
-/// The plan with everything from `from_ms` on `shift_ms` earlier; a fault that spans the gap gets shorter.
+/// Returns a plan in which every time at or after `from_ms` is `shift_ms` earlier. A fault that spans the gap becomes
+/// shorter.
 pub(super) fn shift_earlier(plan: &Plan, from_ms: u64, shift_ms: u64, workload: &Workload) -> Plan {
     let shift = |ms: u64| if ms >= from_ms { ms - shift_ms } else { ms };
     let mut plan = plan.clone();
@@ -55,11 +57,11 @@ pub(super) fn shift_earlier(plan: &Plan, from_ms: u64, shift_ms: u64, workload: 
     truncate_plan(&plan, length_ms, workload)
 }
 
-/// Rounds every time: all at once to the roundest unit that works, then each alone. The quiet period stays as long as there
-/// are final reads: a right system, too, needs it to agree.
+/// Rounds all times at once to the coarsest unit that reproduces the failure, then rounds each time individually. The
+/// quiet period is unchanged if there are final reads, because even a correct system needs that time to converge.
 pub(super) fn round_times(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let plan = search.plan().clone();
-    // Programs need the time before the main phase to come up.
+    // Real programs need the time before the main phase to start up.
     if plan.setup.is_empty() && plan.start_ms > 0 && !search.trial.case.settings().needs_startup_time {
         search.try_candidates(std::iter::once(Plan { start_ms: 0, ..plan }))?;
     }
@@ -78,13 +80,14 @@ pub(super) fn round_times(search: &mut Search<'_>) -> Result<(), NoRedis> {
     reset_disks(search)
 }
 
-/// Every time of a plan: when and how long for faults, when for operations.
+/// Returns mutable references to the start time and duration of each fault, and the start time of each operation.
 fn times_mut(plan: &mut Plan) -> Vec<&mut u64> {
     let faults = plan.schedule.iter_mut().flat_map(|step| [&mut step.at_ms, &mut step.lasts_ms]);
     faults.chain(plan.scripts.iter_mut().flatten().map(|planned| &mut planned.at_ms)).collect()
 }
 
-/// The plan with the times at `indices` rounded to `unit_ms`; `None` if they are no rounder then, or out of order.
+/// Returns the plan with the times at `indices` rounded to `unit_ms`. Returns `None` if no time becomes rounder, or if
+/// the rounded times are out of order or out of range.
 fn with_rounded_times(plan: &Plan, indices: std::ops::Range<usize>, unit_ms: u64) -> Option<Plan> {
     let mut rounded_plan = plan.clone();
     let (mut is_improved, length_ms) = (false, plan.length_ms);
@@ -102,13 +105,13 @@ fn with_rounded_times(plan: &Plan, indices: std::ops::Range<usize>, unit_ms: u64
         .then_some(rounded_plan)
 }
 
-/// How round a time is: the more, the rounder.
+/// Returns a score for how round a time is. A higher score means a rounder time.
 fn roundness(ms: u64) -> usize {
     ROUNDING_UNITS_MS.len()
         - ROUNDING_UNITS_MS.iter().position(|unit_ms| ms.is_multiple_of(*unit_ms)).unwrap_or(ROUNDING_UNITS_MS.len())
 }
 
-/// Gives all links the usual latency, or all that can have it.
+/// Resets as many links as possible to the default latency.
 fn reset_latencies(search: &mut Search<'_>) -> Result<(), NoRedis> {
     super::ddmin::ddmin(
         search,
@@ -123,7 +126,7 @@ fn reset_latencies(search: &mut Search<'_>) -> Result<(), NoRedis> {
     )
 }
 
-/// Makes all disks as fast as usual, or all that can be.
+/// Resets as many disks as possible to the default sync time.
 fn reset_disks(search: &mut Search<'_>) -> Result<(), NoRedis> {
     super::ddmin::ddmin(
         search,

@@ -1,4 +1,5 @@
-//! Faults that overlap do their harm together: none of them can be left out alone, but one can take their place.
+//! Merges overlapping faults. When overlapping faults cause a failure together, none can be removed alone, but a single
+//! fault can replace them.
 
 use std::mem::discriminant;
 
@@ -8,7 +9,8 @@ use super::Search;
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
-/// Tries one fault in the place of several that stop hosts in the same way at the same time: for all such groups at once, then for each.
+/// Tries to merge faults that stop hosts in the same way at the same time. Tries all such groups at once, then each
+/// group separately.
 pub(super) fn merge_overlapping_stops(search: &mut Search<'_>) -> Result<(), NoRedis> {
     loop {
         let plan = search.plan().clone();
@@ -22,18 +24,20 @@ pub(super) fn merge_overlapping_stops(search: &mut Search<'_>) -> Result<(), NoR
     }
 }
 
-/// The schedule with one fault for each such group.
+/// Returns the schedule with each group of overlapping stop faults merged into a single fault.
 pub(super) fn merge_all_groups(schedule: &Schedule) -> Schedule {
     merge_groups(schedule, &overlapping_groups(schedule), MERGE_STRATEGIES[0])
 }
 
-/// Which of two beginnings is kept, and which of two ends.
+/// The functions that select the start time and the end time when two faults are merged.
 type MergeStrategy = [fn(u64, u64) -> u64; 2];
 
-/// While all hosts were down, until the last was back, and while any was down.
+/// The intervals that a merged fault can cover: while all hosts were down, from that point until the last host
+/// recovered, and while any host was down.
 const MERGE_STRATEGIES: [MergeStrategy; 3] = [[u64::max, u64::min], [u64::max, u64::max], [u64::min, u64::max]];
 
-/// Stops of one kind that have a moment in common.
+/// Returns the groups of stop faults (crashes, power losses or pauses) that are of the same kind and all overlap in
+/// time.
 fn overlapping_groups(schedule: &Schedule) -> Vec<Vec<&Step>> {
     let mut groups: Vec<Vec<&Step>> = Vec::new();
     for step in schedule.iter().filter(|step| stopped_hosts_mut(&mut step.fault.clone()).is_some()) {

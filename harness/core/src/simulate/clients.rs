@@ -1,4 +1,5 @@
-//! The clients: tasks on one host, each with its share of the set-up and its script; then the final reads of every object from every node.
+//! Runs the clients as tasks on a single host. Each client performs its share of the setup, then its script, and then
+//! its share of the final reads, which read every object from every node.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -16,13 +17,14 @@ use super::shared_history::{ClientEvent, SharedHistory};
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
 
-/// How long a client waits before it asks again for a final read.
+/// The delay before a client retries a setup operation or a final read.
 const RETRY_DELAY: Wait = Wait::from_millis(FINAL_READ_RETRY_MS);
 
-/// A final read of a real server may take so many times the deadline: it may fetch thousands of elements one by one.
+/// The factor by which the timeout grows when a final read of a real server is retried. Such a read may fetch thousands
+/// of elements one at a time.
 const FINAL_READ_TIMEOUT_FACTOR: u32 = 10;
 
-/// What the clients know of each node's progress.
+/// Tracks when each node last responded, and whether it failed a final read.
 #[derive(Clone, Default)]
 pub(crate) struct ProgressTracker {
     progress: Arc<Mutex<BTreeMap<String, Progress>>>,
@@ -41,7 +43,7 @@ impl ProgressTracker {
             Some(now_ms);
     }
 
-    /// Whether some final read of `node` was given up.
+    /// Returns whether a final read of `node` has been abandoned.
     fn is_stuck(&self, node: &str) -> bool {
         let progress = self.progress.lock().expect("the mutex is not poisoned");
         progress.get(node).is_some_and(|progress| progress.final_read_error.is_some())
@@ -57,7 +59,7 @@ impl ProgressTracker {
             .get_or_insert(reason);
     }
 
-    /// The nodes of `plan` that left a final read unanswered.
+    /// Returns the nodes of `plan` for which a final read was abandoned.
     pub(crate) fn stuck_nodes(&self, plan: &Plan) -> Vec<Stuck> {
         let progress = self.progress.lock().expect("the mutex is not poisoned");
         plan.nodes
@@ -71,7 +73,7 @@ impl ProgressTracker {
     }
 }
 
-/// Starts all clients of `case` on their host.
+/// Starts all clients of `case` on the client host.
 pub(crate) fn start(
     sim: &mut Sim<'_>,
     case: &Case,
@@ -115,7 +117,7 @@ pub(crate) fn start(
     });
 }
 
-/// One client.
+/// The state of one client task.
 struct ClientTask {
     client: Box<dyn Client>,
     workload: &'static Workload,
@@ -124,9 +126,9 @@ struct ClientTask {
     history_writer: SharedHistory,
     tracker: ProgressTracker,
     start_time: Instant,
-    /// Learns who acknowledges writes, where nodes do not say who leads.
+    /// Tracks which node acknowledges writes, for systems that cannot report their leader.
     write_leaders: Option<LeaderTracker>,
-    /// Whether it waits longer for a final read that took too long.
+    /// Whether the timeout is extended after a final read fails.
     extends_timeout: bool,
 }
 
@@ -143,7 +145,7 @@ impl ClientTask {
         self.start_time + Duration::from_millis(ms)
     }
 
-    /// This client's share of the set-up, each operation repeated until it is answered or the main phase begins.
+    /// Performs this client's share of the setup. Each operation is retried until it succeeds or the main phase starts.
     async fn set_up(&mut self, plan: &Plan, client_index: usize) {
         for (op_index, op) in plan.setup.iter().enumerate().skip(client_index).step_by(plan.scripts.len()) {
             let mut nodes = plan.nodes.iter().cycle().skip(op_index);
@@ -156,7 +158,7 @@ impl ClientTask {
         }
     }
 
-    /// The script, as far as the main phase reaches.
+    /// Executes the script until the main phase ends.
     async fn main_phase(&mut self, plan: &Plan, script: &Script) {
         let nodes: BTreeMap<&str, Arc<str>> =
             plan.nodes.iter().map(|node| (node.as_str(), node.as_str().into())).collect();
@@ -168,15 +170,16 @@ impl ClientTask {
             if !self.client.prepare(&planned.op).await {
                 continue;
             }
-            // A failure is recorded and the client goes on: it never asks again.
+            // A failed operation is recorded in the history and is never retried.
             let _recorded = self.invoke(&nodes[planned.node.as_str()], &planned.op).await;
         }
     }
 
-    /// This client's share of the final reads, each repeated until it is answered or the time for recovery is over.
+    /// Performs this client's share of the final reads. Each read is retried until it succeeds or the recovery time has
+    /// passed.
     ///
-    /// Many reads take longer than that, and even one whose turn comes late is tried twice: the first time it may go to a connection
-    /// that ended with the node's former life, and nobody said so.
+    /// A large number of reads can outlast the recovery time. A late read is still attempted twice, because the first
+    /// attempt may use a connection that died silently when the node restarted.
     async fn final_reads(&mut self, plan: &Plan, client_index: usize) {
         let recovery_deadline = self.instant_at(plan.settled_ms() + plan.recovery_ms);
         let reads = plan.finale_nodes.iter().flat_map(|node| plan.finale.iter().map(move |op| (node, op)));
@@ -197,7 +200,7 @@ impl ClientTask {
         }
     }
 
-    /// One operation, recorded on both ends; an `Err` says why it was not answered.
+    /// Performs one operation, and records its invocation and completion. Returns the error text if it did not succeed.
     async fn invoke(&mut self, node: &Arc<str>, op: &Op) -> Result<(), String> {
         let f: Arc<str> = op.f.as_str().into();
         let invocation = self.history_writer.next_index();
@@ -218,6 +221,8 @@ impl ClientTask {
             Outcome::Fail => self.record_event(node, &f, op, Kind::Fail, op.value(), error.clone()),
             Outcome::Info => {
                 self.record_event(node, &f, op, Kind::Info, op.value(), error.clone());
+                // The operation may still take effect, so its process stays open and the client continues under a new
+                // process ID.
                 self.process += self.client_count;
             }
         }

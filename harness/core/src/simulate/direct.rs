@@ -23,48 +23,49 @@ use crate::simulate::drive::{FaultQueue, apply_due_faults};
 use crate::simulate::panics;
 use crate::simulate::shared_history::{ClientEvent, SharedHistory};
 
-/// The families of faults that turmoil itself can do.
+/// The fault families that turmoil supports natively.
 const SUPPORTED_FAMILIES: &[&str] = &["none", "partition", "one-way", "flapping", "crash"];
 
-/// The longest that clients may take after the main phase, in simulated time.
+/// The maximum simulated time that clients may keep running after the main phase.
 const MAX_CLIENT_OVERRUN: Duration = Duration::from_mins(5);
 
-/// What is done to a simulation.
+/// The faults to inject into a simulation.
 #[derive(Clone, Copy, Debug)]
 pub struct FaultConfig<'a> {
-    /// The hosts that faults can aim at, by the names that the simulation has them under.
+    /// The hosts that faults can target, by their names in the simulation.
     pub hosts: &'a [&'a str],
-    /// Where the faults come from: names joined by commas.
+    /// The comma-separated names of the nemeses that generate the faults.
     pub nemesis: &'a str,
-    /// For how long there are faults; all have ended then.
+    /// The length of the fault phase. All faults are healed by the end of it.
     pub length: Duration,
 }
 
-/// Why a simulation is not driven.
+/// The reason that [`drive`] cannot run a simulation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DriveError {
-    /// No nemesis has that name.
+    /// The nemesis name is unknown.
     #[error(transparent)]
     Unknown(#[from] Unknown),
-    /// It draws what can't be done.
+    /// The nemesis generates faults that turmoil does not support.
     #[error("nemesis `{0}` is not supported in your own simulation. Use one of these: {list}", list = SUPPORTED_FAMILIES.join(", "))]
     Refused(&'static str),
 }
 
-/// What a simulation left behind.
+/// The result of running a simulation with [`drive`].
 #[derive(Clone, Debug)]
 pub struct DriveOutcome {
-    /// What the clients saw, and what the nemesis did.
+    /// The client operations and the nemesis events.
     pub history: History,
-    /// Simulated time from start to end.
+    /// The simulated duration of the run.
     pub simulated: Duration,
-    /// The panic, or the error of a host, that ended it, if one did.
+    /// The panic or host error that ended the simulation early, if any.
     pub panicked: Option<Panicked>,
 }
 
-/// Steps the simulation that `set_up` builds until its clients have ended, with the faults that `seed` draws. `set_up` gets a
-/// builder whose epoch and seeds are set, and the scribe that writes the history; its clients run on a host of the name
-/// [`crate::plan::CLIENTS`], so that cuts know them.
+/// Runs the simulation that `set_up` builds until its clients finish, injecting the faults generated from `seed`.
+///
+/// `set_up` receives a builder with the epoch and seeds already set, and a writer for the history. The clients must run
+/// on a host named [`crate::plan::CLIENTS`], so that partitions apply to them.
 pub fn drive(
     seed: u64,
     config: &FaultConfig<'_>,
@@ -127,7 +128,7 @@ fn build_schedule(
     Ok(crate::plan::faults::generate_schedule(seed, &nemeses, cluster, config.length, None))
 }
 
-/// Machines of which nothing is known but their names.
+/// Hosts without a simulated disk, clock or pause gate.
 struct BareMachines(LinkConditions);
 
 impl Machines for BareMachines {
@@ -154,11 +155,11 @@ impl Machines for BareMachines {
     }
 }
 
-/// Its name in version 0.1.0.
+/// The name of [`HistoryWriter`] in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "renamed to `HistoryWriter`")]
 pub type Scribe = HistoryWriter;
 
-/// Writes the history of a simulation; clones write the same one.
+/// Records the history of a simulation. Clones write to the same history.
 #[derive(Clone, Default)]
 pub struct HistoryWriter {
     history_writer: SharedHistory,
@@ -166,7 +167,7 @@ pub struct HistoryWriter {
 }
 
 impl HistoryWriter {
-    /// A client, which asks one thing at a time.
+    /// Creates a client, which performs one operation at a time.
     pub fn client(&self) -> Client {
         Client { writer: self.clone(), process: self.next_process() }
     }
@@ -176,14 +177,15 @@ impl HistoryWriter {
     }
 }
 
-/// A client whose operations are written down.
+/// A client whose operations are recorded in the history.
 pub struct Client {
     writer: HistoryWriter,
     process: u64,
 }
 
 impl Client {
-    /// Does one operation at `host`, recorded on both ends. The error of `call` says what may be concluded from it.
+    /// Performs one operation on `host`, and records its invocation and completion. The error from `call` determines
+    /// whether the outcome is `fail` or `info`.
     pub async fn invoke(
         &mut self,
         host: &str,
@@ -210,7 +212,7 @@ impl Client {
             Outcome::Fail => record(self.process, Kind::Fail, op.value(), error),
             Outcome::Info => {
                 record(self.process, Kind::Info, op.value(), error);
-                // It may take effect at any time: this process never asks again.
+                // The operation may still take effect at any time, so this process ID must not be reused.
                 self.process = self.writer.next_process();
             }
         }

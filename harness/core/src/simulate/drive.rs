@@ -1,4 +1,4 @@
-//! Stepping the simulation until the clients have done everything; faults come and go between steps.
+//! The main loop, which steps the simulation until the clients finish. Faults start and end between steps.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,20 +15,20 @@ use super::supervisor::Supervisor;
 use super::{log, panics};
 use crate::plan::Plan;
 
-/// What happens to a step of the schedule, in the order in which simultaneous ones are done: what heals goes first.
+/// A state change of a scheduled fault. Simultaneous changes are applied in declaration order, so healing comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Transition {
-    /// It is undone, for good or until its next pulse.
+    /// The fault is undone, either permanently or until its next pulse.
     Heal,
-    /// It is over.
+    /// The fault's schedule step is finished.
     End,
-    /// It is aimed.
+    /// The fault's targets are resolved.
     Begin,
-    /// It is done.
+    /// The fault is applied.
     Apply,
 }
 
-/// Runs to the end; an `Err` says why there was none.
+/// Runs the simulation to completion and returns its simulated duration. The error explains why it did not complete.
 pub(super) fn drive(
     sim: &mut Sim<'_>,
     plan: &Plan,
@@ -75,7 +75,7 @@ pub(super) fn drive(
     }
 }
 
-/// Does what is due by now.
+/// Applies all fault transitions that are due at `now_ms`.
 pub(crate) fn apply_due_faults(
     sim: &mut Sim<'_>,
     fault_queue: &mut FaultQueue<'_>,
@@ -85,7 +85,7 @@ pub(crate) fn apply_due_faults(
 ) {
     while let Some(FaultEvent { transition, step, deadline_ms }) = fault_queue.pop_due(now_ms) {
         let is_ready = match transition {
-            // Whom it hits is known since it began, in this very moment.
+            // The targets were resolved by the `Begin` transition, which runs earlier at the same instant.
             Transition::Apply => injector.has_begun(step),
             _ => injector.is_trigger_met(step),
         };
@@ -113,8 +113,8 @@ pub(crate) fn apply_due_faults(
     }
 }
 
-/// Something that happens to a step of the schedule: at `deadline_ms` at the latest, and before that in the middle of a
-/// sync.
+/// A pending transition of a schedule step. It happens at `deadline_ms` at the latest, or earlier if a sync is in
+/// progress.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FaultEvent<'p> {
     transition: Transition,
@@ -122,16 +122,16 @@ pub(crate) struct FaultEvent<'p> {
     deadline_ms: u64,
 }
 
-/// Everything that has yet to happen to the steps of a schedule, in the order of its time.
+/// The pending fault transitions of a schedule, in chronological order.
 #[derive(Debug)]
 pub(crate) struct FaultQueue<'p> {
     events: BTreeMap<(u64, Transition, u32), FaultEvent<'p>>,
-    /// Whether some step aims at an end of a message that is under way.
+    /// Whether any step targets the sender or receiver of an in-flight message.
     targets_messages: bool,
 }
 
 impl<'p> FaultQueue<'p> {
-    /// All that happens; all has ended when the main phase has.
+    /// Creates the queue for `schedule`. Every fault ends no later than the main phase.
     pub(crate) fn new(schedule: &'p [Step], length_ms: u64) -> FaultQueue<'p> {
         let targets_messages = schedule.iter().flat_map(|step| step.fault.targets()).any(Target::is_message_endpoint);
         let mut fault_queue = FaultQueue { events: BTreeMap::new(), targets_messages };

@@ -1,4 +1,4 @@
-//! The hosts of a run: the nodes and Redis, and the machines under them, which outlive every process.
+//! The hosts of a run: the nodes and Redis, and their simulated machines, which persist across process restarts.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -29,7 +29,7 @@ use crate::simulate::redis_kind::Redis;
 /// The secret that the nodes of a run share.
 const COOKIE: &str = "netsplit";
 
-/// All hosts but the clients'.
+/// All hosts except the client host.
 pub(crate) struct Hosts {
     machines: BTreeMap<String, Machine>,
     redis: Redis,
@@ -37,9 +37,9 @@ pub(crate) struct Hosts {
     link_conditions: LinkConditions,
     monitor: InvariantMonitor,
     supervisor: Supervisor,
-    /// What runs on the hosts that have real programs.
+    /// The real programs, if any host runs one.
     programs: Option<Programs>,
-    /// Who of these leads.
+    /// The observed leader among the real programs.
     pub(super) seen_leaders: LeaderTracker,
 }
 
@@ -53,7 +53,7 @@ impl Hosts {
     ) -> Result<Hosts, SimulationError> {
         let machine = |host: &String| Machine {
             disk: SimulatedDisk::with_sync_latency(case.sync_latency(host)),
-            // the clocks of programs are set between two steps
+            // The clocks of programs are set between two steps, so use a time source that also works there.
             clock: Clock::from_time_source(|| START + log::now()),
             pause_gate: PauseGate::for_host(host),
             threads: Threads::default(),
@@ -77,12 +77,12 @@ impl Hosts {
         })
     }
 
-    /// The network as `host` sees it.
+    /// Returns the network handle for `host`.
     pub(crate) fn net(&self, host: &str) -> Net {
         Net::simulated(host.into(), self.recorder.clone(), self.link_conditions.clone())
     }
 
-    /// Registers every host with the simulation, which starts it now and after every crash.
+    /// Registers every host with the simulation, which starts it now and again after every crash.
     pub(crate) fn start(&self, sim: &mut Sim<'_>, case: &Case) {
         let system = case.system;
         if let Some((programs, node_index)) = self.program(REDIS) {
@@ -116,18 +116,18 @@ impl Hosts {
         });
     }
 
-    /// The programs on the hosts, if there are any.
+    /// Returns the real programs of the run, if there are any.
     pub(crate) fn programs(&self) -> Option<Programs> {
         self.programs.clone()
     }
 
-    /// What runs on `host`, if it is a real program, with its number.
+    /// Returns the programs and the node index of `host`, if the host runs a real program.
     fn program(&self, host: &str) -> Option<(&Programs, usize)> {
         let programs = self.programs.as_ref()?;
         Some((programs, programs.find(host)?))
     }
 
-    /// Each life of a node has its own dice.
+    /// Registers a Rust node. Each incarnation of the node gets its own RNG.
     fn start_node(&self, sim: &mut Sim<'_>, case: &Case, name: &str) {
         let id: Arc<str> = name.into();
         let peers: Vec<Arc<str>> =

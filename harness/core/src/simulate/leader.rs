@@ -1,4 +1,5 @@
-//! Which node of real programs leads: they publish nothing on a monitor, so clients find out.
+//! Tracks the leader among real programs. Real programs do not report to the invariant monitor, so clients have to
+//! discover the leader.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -12,10 +13,10 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::plan::case::Case;
 
-/// What a node has for its answer beside the way there and back, and the pause before the next question.
+/// The time that a node gets to respond in addition to the network latency. It is also the interval between polls.
 const POLL_INTERVAL_MS: u64 = 100;
 
-/// Those that are taken for leaders, the likeliest last; clones are the same.
+/// The nodes that are believed to be leaders, ordered from least to most likely. Clones share the same list.
 #[derive(Clone, Default)]
 pub(crate) struct LeaderTracker(Rc<RefCell<Vec<Arc<str>>>>);
 
@@ -24,8 +25,8 @@ impl LeaderTracker {
         self.0.borrow().last().map(ToString::to_string)
     }
 
-    /// Takes the nodes that were named, each as often as it was. Of two that are named equally often the newer one leads: the other has
-    /// not heard yet that it was replaced.
+    /// Updates the candidates from the reported leaders, with one entry per report. In a tie, the newer candidate wins,
+    /// because the older leader has not yet learned that it was replaced.
     pub(super) fn observe(&self, reported: &[Arc<str>]) {
         let mut leaders = self.0.borrow_mut();
         leaders.retain(|leader| reported.contains(leader));
@@ -37,7 +38,8 @@ impl LeaderTracker {
         leaders.sort_by_key(|leader| reported.iter().filter(|node| *node == leader).count());
     }
 
-    /// Asks all nodes, from shortly before each fault that aims at the leader until it has begun.
+    /// Polls all nodes for the leader, from shortly before each fault that targets the leader until that fault has
+    /// started.
     pub(super) async fn watch(self, case: Case, net: Net) {
         let (start_time, deployment) = (Instant::now(), case.deployment());
         let instant_at = |ms: u64| start_time + Duration::from_millis(ms);

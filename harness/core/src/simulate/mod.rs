@@ -1,18 +1,18 @@
-//! Running a plan: the hosts, the clients and the nemesis in one simulated network, and what they leave behind.
+//! Executes a plan. Runs the hosts, the clients and the nemesis on one simulated network, and records the result.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | `shared_history` | writes the history, one counter for all |
-//! | `clients` | the clients' tasks: scripts, then final reads |
-//! | `hosts` | the nodes and Redis, and the machines under them |
-//! | `drive` | steps the simulation; faults begin and end between steps |
-//! | `supervisor` | starts processes that ended by themselves again |
-//! | `leader` | which node of real programs leads |
-//! | `timeouts` | when a server reacts, as a run without faults shows it |
-//! | `panics` | catches panics of node code as findings |
-//! | [`redis_kind`], [`redis_server`] | the Redis of a run: inside the simulation, or a real one |
-//! | [`processes`] | nodes that are real Linux programs |
-//! | [`direct`] | a simulation of turmoil's hosts, driven |
+//! | `shared_history` | Writes the history, using a single event counter |
+//! | `clients` | The client tasks, which run scripts and then final reads |
+//! | `hosts` | The nodes, Redis and their simulated machines |
+//! | `drive` | Steps the simulation, and starts and ends faults between steps |
+//! | `supervisor` | Restarts processes that exit on their own |
+//! | `leader` | Tracks the leader among real programs |
+//! | `timeouts` | Infers a server's timeouts from a fault-free run |
+//! | `panics` | Catches panics in node code and reports them as findings |
+//! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
+//! | [`processes`] | Nodes that are real Linux programs |
+//! | [`direct`] | Injects faults into a plain turmoil simulation |
 
 pub mod direct;
 pub mod processes;
@@ -50,29 +50,29 @@ pub use processes::{probe_engine, require_engine};
 use shared_history::SharedHistory;
 use supervisor::Supervisor;
 
-/// Why a case could not be run, or not to its end: for a reason that says nothing of the system.
+/// An error that prevented a case from running to completion, and that is unrelated to the correctness of the system.
 #[derive(Debug, thiserror::Error)]
 pub enum SimulationError {
-    /// Its nodes' programs can't run here, or did what can't be repeated.
+    /// The nodes' programs cannot run on this machine, or behaved nondeterministically.
     #[error(transparent)]
     Programs(#[from] ProgramError),
 }
 
-/// A case that could not be run to its end, and what its nodes had logged by then.
+/// The error of a run that did not finish, together with its partial log.
 #[derive(Debug)]
 pub struct UnfinishedRun {
-    /// Why.
+    /// The reason that the run did not finish.
     pub reason: SimulationError,
-    /// Empty if nothing had started.
+    /// The log of the nodes. Empty if no node had started.
     pub log: String,
 }
 
-/// Runs a case, on a thread of its own: thread-local state of one run never reaches another.
+/// Runs a case on a dedicated thread, so that thread-local state never leaks between runs.
 pub fn run(case: &Case) -> Result<Recording, SimulationError> {
     run_with_log(case).map_err(|unfinished| unfinished.reason)
 }
 
-/// The same, with the log of a run that did not come to its end.
+/// Like [`run`], but the error includes the log of a run that did not finish.
 pub(crate) fn run_with_log(case: &Case) -> Result<Recording, UnfinishedRun> {
     let thread = std::thread::Builder::new().name("run".into()).stack_size(16 << 20);
     std::thread::scope(|scope| {
@@ -140,7 +140,7 @@ fn run_on_current_thread(case: &Case, log_buffer: &log::Log) -> Result<Recording
         Err(panicked) => {
             recording.log.push_str(&panicked.to_string());
             recording.simulated = recording.history.events.last().map_or(Duration::ZERO, |event| event.time);
-            // The run ended before anybody could be asked whether it came back.
+            // The run ended before the final reads could show whether the nodes recovered.
             recording.stuck.clear();
             recording.panicked = Some(panicked);
         }
@@ -148,7 +148,7 @@ fn run_on_current_thread(case: &Case, log_buffer: &log::Log) -> Result<Recording
     Ok(recording)
 }
 
-/// Steps the hosts of a case for so long while nobody does anything: what that takes is turmoil's own.
+/// Steps the hosts of a case for `length` without any activity. This measures turmoil's own overhead.
 pub fn idle(case: &Case, length: Duration) {
     let thread = std::thread::Builder::new().name("idle".into());
     let step_idle_hosts = || {
@@ -168,7 +168,7 @@ pub fn idle(case: &Case, length: Duration) {
     });
 }
 
-/// Adds to what is known of the stuck nodes that their process, or Redis's, ended by itself since the heal.
+/// Extends the reason of each stuck node if its process, or the Redis process, has exited since the faults were healed.
 fn add_exit_reasons(mut stuck: Vec<Stuck>, exits: &[Exit], healed_ms: u64) -> Vec<Stuck> {
     for stuck in &mut stuck {
         let is_relevant = |exit: &&Exit| exit.at_ms >= healed_ms && (exit.host == stuck.node || exit.host == REDIS);
@@ -191,7 +191,8 @@ fn build_sim(plan: &Plan) -> Sim<'static> {
         .rng_seed(plan.seed)
         .tick_duration(tick)
         .simulation_duration(Duration::from_millis(2 * plan.latest_end_ms()))
-        // One constant latency a link: it is the plan's, and turmoil draws nothing in floating point.
+        // Each link has a constant latency from the plan. This keeps turmoil from sampling latencies with
+        // floating-point math.
         .min_message_latency(tick)
         .max_message_latency(tick)
         .tcp_capacity(4096)

@@ -1,4 +1,5 @@
-//! Panics of node code are findings: caught, with their place and backtrace, and never the end of a batch.
+//! Catches panics in node code, with their location and backtrace. A panic is reported as a finding and never aborts a
+//! batch of runs.
 
 use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};
@@ -15,8 +16,8 @@ thread_local! {
     static PANIC_WAKER: RefCell<Option<Waker>> = const { RefCell::new(None) };
 }
 
-/// An `Err` if anything has panicked in the body that [`catch`] runs on this thread. A runtime keeps the panic of a
-/// spawned task to itself: whoever steps one asks after each step.
+/// Returns an error if anything has panicked inside [`catch`] on this thread. A runtime swallows the panics of spawned
+/// tasks, so call this function after every simulation step.
 pub(crate) fn check_no_panic() -> Result<(), String> {
     if has_panicked() { Err("a task panicked".into()) } else { Ok(()) }
 }
@@ -25,7 +26,7 @@ fn has_panicked() -> bool {
     FIRST_PANIC.with_borrow(Option::is_some)
 }
 
-/// Returns as soon as anything panics in the body that [`catch`] runs on this thread.
+/// Completes as soon as anything panics inside [`catch`] on this thread.
 pub async fn wait_for_panic() {
     poll_fn(|context| {
         PANIC_WAKER.set(Some(context.waker().clone()));
@@ -34,7 +35,7 @@ pub async fn wait_for_panic() {
     .await;
 }
 
-/// Runs `body`; the first panic in it on this thread, or its `Err`, is returned.
+/// Runs `body`. Returns the first panic that occurred on this thread, or otherwise the result of `body`.
 pub fn catch<T>(body: impl FnOnce() -> Result<T, String>) -> Result<T, Panicked> {
     install_hook();
     IS_CAPTURING.set(true);
@@ -54,7 +55,8 @@ pub fn catch<T>(body: impl FnOnce() -> Result<T, String>) -> Result<T, Panicked>
     }
 }
 
-/// The process's panic hook: keeps the first panic of a watched thread, and leaves all others to the hook before.
+/// Installs a process-wide panic hook that stores the first panic of a capturing thread. Panics on other threads go to
+/// the previous hook.
 fn install_hook() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {

@@ -1,4 +1,4 @@
-//! The Redis inside the simulation.
+//! The simulated Redis server of a run.
 
 use netsplit_runtime::node::disk::SimulatedDisk;
 use netsplit_runtime::node::monitor::InvariantMonitor;
@@ -9,25 +9,25 @@ use netsplit_runtime::system::Fsync;
 
 use crate::plan::case::Case;
 
-/// The earlier name of [`SimulationError`](super::SimulationError), from the time when only Redis could be missing.
+/// A former name of [`SimulationError`](super::SimulationError), kept for compatibility.
 pub use super::SimulationError as NoRedis;
 
-/// The Redis of one run, with its file on a simulated disk; clones are the same.
+/// The simulated Redis of a run, whose append-only file is on a simulated disk. Clones share the disk.
 #[derive(Clone)]
 pub(crate) struct Redis {
     pub(crate) disk: SimulatedDisk,
-    /// What it makes of a torn transaction in that file.
+    /// How Redis handles a torn transaction in its append-only file.
     on_torn_transaction: TornTransaction,
 }
 
 impl Redis {
-    /// The Redis of `case`.
+    /// Creates the simulated Redis for `case`.
     pub(crate) fn new(case: &Case) -> Redis {
         let torn = case.system.redis.map_or(TornTransaction::CutOff, Fsync::torn_transaction_policy);
         Redis { disk: SimulatedDisk::with_sync_latency(case.sync_latency(REDIS)), on_torn_transaction: torn }
     }
 
-    /// What serves the host, from what its file holds.
+    /// Starts a Redis instance from the contents of the append-only file.
     pub(crate) fn start(&self, monitor: &InvariantMonitor) -> Result<Embedded, NodeError> {
         Ok(Embedded::load_with(self.disk.disk(), self.on_torn_transaction)?.with_monitor(monitor, &REDIS.into()))
     }

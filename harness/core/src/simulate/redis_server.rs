@@ -1,20 +1,20 @@
-//! The real `redis-server` of this machine.
+//! Queries the real `redis-server` that is installed on this machine.
 
 use std::io;
 use std::process::{Command, Stdio};
 
-/// Why it can't be used.
+/// The reason that `redis-server` cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum RedisServerError {
-    /// No `redis-server` on the PATH.
+    /// `redis-server` is not on the `PATH`.
     #[error("redis-server was not found on the PATH. Install it with `apt-get install redis-server`")]
     NotFound,
-    /// It can't be started.
+    /// `redis-server` could not be started.
     #[error("cannot start redis-server: {0}")]
     Io(io::Error),
 }
 
-/// The version of the `redis-server` on the PATH, as it tells itself.
+/// Returns the version that the `redis-server` on the `PATH` reports.
 pub fn version() -> Result<String, RedisServerError> {
     let output = Command::new("redis-server").arg("--version").stdin(Stdio::null()).output();
     let output = output.map_err(|error| match error.kind() {

@@ -1,4 +1,5 @@
-//! The pen that writes a run's history: one counter for all, so that the order of the history is the order of events.
+//! Records the history of a run. All writers share one index counter, so the order of the history is the order in which
+//! events happened.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -9,11 +10,11 @@ use netsplit_runtime::net::message_log;
 
 use crate::recording::Exit;
 
-/// A shared pen.
+/// A shared handle for appending to a run's history.
 #[derive(Clone, Default)]
 pub(crate) struct SharedHistory(Arc<Mutex<History>>);
 
-/// A client's event, without what the pen knows.
+/// A client event without its index and time, which are assigned when the event is recorded.
 pub(crate) struct ClientEvent<'a> {
     pub(crate) process: u64,
     pub(crate) node: &'a Arc<str>,
@@ -25,7 +26,7 @@ pub(crate) struct ClientEvent<'a> {
 }
 
 impl SharedHistory {
-    /// Notes what a client did or saw, now.
+    /// Records a client's invocation or completion at the current time.
     pub(crate) fn record_client_event(&self, entry: ClientEvent<'_>) {
         self.append(Event {
             index: 0,
@@ -40,29 +41,30 @@ impl SharedHistory {
         });
     }
 
-    /// The index that the next event gets.
+    /// Returns the index that the next event will get.
     pub(crate) fn next_index(&self) -> usize {
         self.0.lock().expect("the mutex is not poisoned").events.len()
     }
 
-    /// Names another node in an invocation: that at which the operation ended, after others had refused it.
+    /// Changes the node of a recorded invocation to the node that completed the operation, after other nodes had
+    /// refused it.
     pub(crate) fn set_invocation_node(&self, invocation_index: usize, node: &Arc<str>) {
         self.0.lock().expect("the mutex is not poisoned").events[invocation_index].node = Some(node.clone());
     }
 
-    /// Notes that a fault begins or ends, with the hosts that it aims at.
+    /// Records the start or the end of a fault, with its target hosts.
     pub(crate) fn record_fault(&self, time: Duration, step: &Step, hosts: &[String], is_start: bool) {
         let family = step.fault.family();
         let f = if is_start { family.into() } else { format!("heal-{family}").into() };
         self.record_info("nemesis", time, None, f, format!("{}: {}", step.id, step.fault.describe(hosts)));
     }
 
-    /// Notes that a node dies for good.
+    /// Records that a node is permanently down.
     pub(crate) fn record_death(&self, time: Duration, node: &str) {
         self.record_info("nemesis", time, Some(node), "dead".into(), format!("{node} is dead and does not come back"));
     }
 
-    /// Notes that a process ended by itself.
+    /// Records that a process exited on its own.
     pub(crate) fn record_exit(&self, time: Duration, exit: &Exit) {
         self.record_info(
             "supervisor",
@@ -92,7 +94,7 @@ impl SharedHistory {
         inspect(&self.0.lock().expect("the mutex is not poisoned").events)
     }
 
-    /// Takes the history out.
+    /// Removes and returns the history.
     pub(crate) fn take(&self) -> History {
         std::mem::take(&mut self.0.lock().expect("the mutex is not poisoned"))
     }

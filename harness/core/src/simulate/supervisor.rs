@@ -1,7 +1,7 @@
-//! The supervisor of every process: one that ends by itself is started again after a second, as an init system does it.
+//! Restarts any process that exits on its own after one second, as an init system would.
 //!
-//! A node that can't trust its disk ends itself rather than to answer wrongly. That is no finding, unless it never comes back: then
-//! the final reads find it stuck.
+//! A node that cannot trust its disk exits instead of returning wrong results. Such an exit is not a finding. If the
+//! node never recovers, the final reads report it as stuck.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -12,24 +12,25 @@ use netsplit_runtime::node::{NodeError, NodeFuture};
 
 use crate::recording::Exit;
 
-/// How long a process is down before it is started again, in milliseconds.
+/// The delay before a process is restarted, in milliseconds.
 const RESTART_DELAY_MS: u64 = 1000;
 
-/// The supervisor of a run; clones are the same.
+/// A shared handle to the supervisor of a run.
 #[derive(Clone, Default)]
 pub(crate) struct Supervisor(Rc<RefCell<ExitLog>>);
 
 #[derive(Default)]
 struct ExitLog {
     exits: Vec<Exit>,
-    /// How many of them were handed out.
+    /// The number of exits that `new_exits` has returned.
     reported_count: usize,
-    /// How many of them were started again.
+    /// The number of exits whose process has been restarted.
     restarted_count: usize,
 }
 
 impl Supervisor {
-    /// Runs a process behind its gate. When it ends, the gate shuts behind it: none of its tasks outlives it.
+    /// Runs a process behind its pause gate. When the process exits, the gate is shut so that none of its tasks keeps
+    /// running.
     pub(crate) async fn supervise(self, host: String, gate: PauseGate, process: NodeFuture) -> Result<(), NodeError> {
         let result = gate.clone().guard(process).await;
         let reason = result.err().map_or_else(|| "it returned".to_owned(), |error| error.to_string());
@@ -37,11 +38,11 @@ impl Supervisor {
         gate.pause();
         let at_ms = u64::try_from(message_log::now().as_millis()).unwrap_or(u64::MAX);
         self.0.borrow_mut().exits.push(Exit { at_ms, host, reason });
-        // The nemesis clears away what is left of it.
+        // The fault injector cleans up the process's remaining tasks.
         std::future::pending().await
     }
 
-    /// What ended since the last call.
+    /// Returns the exits since the last call.
     pub(crate) fn new_exits(&self) -> Vec<Exit> {
         let mut log = self.0.borrow_mut();
         let unreported = log.exits[log.reported_count..].to_vec();
@@ -49,7 +50,7 @@ impl Supervisor {
         unreported
     }
 
-    /// The hosts whose process has been down for long enough.
+    /// Returns the hosts whose restart delay has passed, and marks them as restarted.
     pub(crate) fn take_due_restarts(&self, now_ms: u64) -> Vec<String> {
         let mut log = self.0.borrow_mut();
         let waiting = &log.exits[log.restarted_count..log.reported_count];
@@ -62,7 +63,7 @@ impl Supervisor {
         due_hosts
     }
 
-    /// Everything that ended by itself so far.
+    /// Returns all exits so far.
     pub(crate) fn exits(&self) -> Vec<Exit> {
         self.0.borrow().exits.clone()
     }

@@ -1,4 +1,4 @@
-//! When a server reacts, as a run without faults and without requests shows it: by its heartbeats, and by its timers.
+//! Infers a server's timeouts from the heartbeats and timers that it uses in an idle, fault-free run.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,19 +11,21 @@ use crate::plan::case::Case;
 use crate::plan::{Config, Plan};
 use crate::registry::Registry;
 
-/// For so long it is watched once it is ready: three heartbeats of the slowest usual kind.
+/// The time for which the server is observed after it is ready. It covers three heartbeats at the slowest common rate.
 const OBSERVATION_TIME: Duration = Duration::from_secs(7);
 
-/// What follows another message so soon belongs to the same heartbeat. Periods are rounded to this, too.
+/// The window within which consecutive messages count as one heartbeat. Heartbeat periods are also rounded to this
+/// value.
 const HEARTBEAT_RESOLUTION_MS: u64 = 50;
 
-/// Failure detectors mostly wait for about so many heartbeats.
+/// The numbers of missed heartbeats after which failure detectors typically time out.
 const MISSED_HEARTBEATS: [u32; 2] = [4, 10];
 
-/// So many timers count: those that are set most often.
+/// The number of timer durations that are considered, starting with the most frequently set.
 const MAX_TIMERS: usize = 3;
 
-/// The likely timeouts of the first system of `registry`, the shortest first. None if it can't be run: its first seed then says why.
+/// Returns the likely timeouts of the first system in `registry`, in ascending order. The result is empty if the system
+/// cannot run, in which case its first real run reports the error.
 pub fn infer_timeouts(registry: &Registry) -> Vec<Duration> {
     let Some(case) = idle_case(registry) else { return Vec::new() };
     let Ok(recording) = super::run(&case) else { return Vec::new() };
@@ -43,7 +45,7 @@ fn idle_case(registry: &Registry) -> Option<Case> {
     case.with_plan(Plan { scripts: vec![Vec::new()], finale: Vec::new(), quiet_ms: 0, ..case.plan.clone() }).ok()
 }
 
-/// The median time between two messages since `from_ms`, on the link where that is shortest.
+/// Returns the heartbeat period: the smallest median interval between messages on any link, counting from `from_ms`.
 fn heartbeat_period(message_log: &MessageLog, from_ms: u64) -> Option<Duration> {
     let mut links: BTreeMap<(u16, u16), Vec<u64>> = BTreeMap::new();
     for message in message_log.messages.iter().filter(|message| message.what == MessageEvent::Send) {

@@ -7,7 +7,7 @@ mod spellings;
 use spellings::SYNONYMS;
 pub use spellings::{FAULT_ALIASES, RENAMED_KEYS, resolve_fault_alias};
 
-/// A name that is not registered.
+/// The error for a name that is not registered.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("unknown {kind} `{name}`{meant}; {all}")]
 pub struct Unknown {
@@ -47,6 +47,7 @@ impl Unknown {
     }
 }
 
+/// Returns the entry with the given name, or an error that suggests a similar name.
 pub(crate) fn find<T>(
     kind: &'static str,
     name: &str,
@@ -96,17 +97,17 @@ fn documented_spelling<'a>(key: &'a str, names: &[&'a str]) -> &'a str {
     names.iter().copied().find(|name| RENAMED_KEYS.contains(&(key, *name))).unwrap_or(key)
 }
 
-/// As many names are proposed in place of an unknown one.
+/// The maximum number of names that are suggested for an unknown name.
 const MAX_SUGGESTIONS: usize = 4;
 
-/// The names most like `name`, the nearest first.
+/// Returns the names that are most similar to `name`, best match first.
 pub fn closest_names<'a>(name: &str, names: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
     let mut scored: Vec<(f64, &str)> = names.map(|known| (strsim::jaro_winkler(name, known), known)).collect();
     scored.sort_by(|a, b| b.0.total_cmp(&a.0));
     scored.into_iter().take(MAX_SUGGESTIONS).map(|(_, known)| known).collect()
 }
 
-/// Names one after the other.
+/// Formats names as a comma-separated list, with each name in backticks.
 pub(crate) fn format_names<'n>(names: impl Iterator<Item = &'n str>) -> String {
     names.map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
 }
@@ -127,7 +128,8 @@ pub fn line_of_string(text: &str, value: &str) -> Option<usize> {
     Some(1 + text.lines().position(|line| !line.trim_start().starts_with('#') && has_value(line))?)
 }
 
-/// The errors of serde that are about a name. The `toml` and `serde_json` crates only provide them as text.
+/// A serde error about an unknown or missing name. The `toml` and `serde_json` crates provide these errors only as
+/// text.
 pub enum NameError<'m> {
     /// The file has a key that is not accepted.
     UnknownKey {
@@ -148,7 +150,7 @@ pub enum NameError<'m> {
 }
 
 impl NameError<'_> {
-    /// Parses a message of serde. Returns `None` if the error is of another kind.
+    /// Parses a serde error message. Returns `None` for other kinds of errors.
     pub fn parse(message: &str) -> Option<NameError<'_>> {
         let (kind, rest) = message.trim_end().split_once(" `")?;
         let (name, expected) = rest.rsplit_once("`, expected").unwrap_or((rest.trim_end_matches('`'), ""));
@@ -162,7 +164,7 @@ impl NameError<'_> {
     }
 }
 
-/// Rewrites a message of serde in the terms of a TOML file, and adds a suggestion for an unknown key or value.
+/// Rewrites a serde error message in TOML terms, and adds a suggestion for an unknown key or value.
 pub fn explain_toml_error(message: &str) -> String {
     match NameError::parse(message) {
         Some(NameError::UnknownKey { name, valid }) => unknown_name_message(("key", "keys"), name, &valid),

@@ -33,7 +33,7 @@ pub const FAULT_ALIASES: &[(&str, &str)] = &[
     ("bitflip", "bit-flip"),
 ];
 
-/// Returns the name that a fault alias stands for. Any other name is returned unchanged.
+/// Returns the canonical name for a fault alias. Any other name is returned unchanged.
 pub fn resolve_fault_alias(name: &str) -> &str {
     FAULT_ALIASES.iter().find(|(alias, _)| *alias == name).map_or(name, |(_, resolved)| resolved)
 }

@@ -1,4 +1,4 @@
-//! A client of a cluster: its operations as requests, and what their answers show.
+//! The client for a cluster of real programs. It translates operations into requests, and responses into outcomes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,7 +14,8 @@ use super::route::Routes;
 use super::workloads::{Registers, RequestTable};
 use super::{ClientVersion, ClusterView};
 
-/// A client of a service in process, by the requests that read and write its registers: they are written as in a cluster's file.
+/// Creates a client for an in-process service from the requests that read and write its registers. The requests use the
+/// config file syntax.
 ///
 /// ```
 /// # mod netsplit { pub mod prelude {
@@ -30,7 +31,9 @@ use super::{ClientVersion, ClusterView};
 /// assert_eq!(WORKLOAD.name, "read-write");
 /// ```
 ///
-/// It panics if the requests are none, and says which line is wrong.
+/// # Panics
+///
+/// Panics if `registers` does not define valid requests. The message identifies the invalid line.
 #[expect(clippy::needless_pass_by_value, reason = "a workload gives its client the network")]
 pub fn by_requests(net: Net, deadline: Duration, registers: &str) -> Box<dyn Client> {
     let registers: Registers =
@@ -44,7 +47,7 @@ struct ClusterClient {
 }
 
 impl ClusterView<'_> {
-    /// A client for the workload of this name, each of whose calls has this deadline.
+    /// Creates a client for the named workload. The client applies the timeout `deadline` to each call.
     pub(crate) fn client(
         &self,
         workload: &str,
@@ -58,7 +61,7 @@ impl ClusterView<'_> {
         Box::new(ClusterClient { table, requester: requester.with_version(version) })
     }
 
-    /// Asks a node once whether clients can use it.
+    /// Checks once whether a node is ready for clients.
     pub(crate) async fn try_ready(&self, net: &Net, node: &Arc<str>, deadline: Duration) -> Result<(), CallError> {
         match &self.ready {
             Some(request) => Requester::new(net, self.port, deadline)

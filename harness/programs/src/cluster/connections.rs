@@ -1,4 +1,4 @@
-//! Makes one attempt at one node, using the protocol that the request names.
+//! Makes a single request attempt against one node, using the protocol that the request specifies.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,10 +23,10 @@ use super::values::{excerpt, undecodable_response_error};
 /// A request with its purpose and the values of its placeholders.
 pub(super) type Step<'q> = (&'q Request, Intent, RequestArgs<'q>);
 
-/// The work that a node is asked to do.
+/// The request or transaction that is sent to a node.
 #[derive(Clone, Copy)]
 pub(super) enum Payload<'q> {
-    /// One request. The result has the value that was read, if there is any.
+    /// A single request. The result contains the value that was read, if any.
     Single(Step<'q>),
     /// A SQL transaction. The result has one value for each step.
     Transaction(&'q [Step<'q>]),
@@ -69,8 +69,8 @@ impl Connections {
         })
     }
 
-    /// Sends a question to `node`, at the `location` of a preceding redirect. Dropping the future closes its
-    /// connection.
+    /// Sends `payload` to `node`. `location` is the target of a preceding redirect, if any. Dropping the future closes
+    /// its connection.
     pub(super) async fn send(
         &mut self,
         node: &Arc<str>,

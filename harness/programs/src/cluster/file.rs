@@ -1,4 +1,4 @@
-//! Reading a cluster's file. What is wrong with it is told with its line, and with what to write.
+//! Reads and validates a config file. Errors include the line number and a suggested fix.
 
 use std::path::{Path, PathBuf};
 
@@ -17,7 +17,7 @@ use crate::unknown::{
 };
 use crate::untrusted::{self, sanitize};
 
-/// The largest file that is read, in bytes.
+/// The maximum size of a config file, in bytes.
 const MAX_FILE_BYTES: u64 = 1 << 20;
 
 /// The maximum length of an error message, which can quote the file.
@@ -42,19 +42,20 @@ const OFTEN_MISPLACED_KEYS: &[&str] = &[
 
 const LOGIN_KEYS: [&str; 3] = ["user", "password", "database"];
 
-/// What is wrong with a cluster's file.
+/// An error in a config file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}{}: {reason}", path.display(), line.map(|line| format!(", line {line}")).unwrap_or_default())]
 pub struct ConfigFileError {
-    /// The file.
+    /// The path of the config file.
     pub path: PathBuf,
-    /// Counted from one; `None` if it can't be read at all.
+    /// The 1-based line number, or `None` if the file cannot be read.
     pub line: Option<usize>,
-    /// What, and what to do.
+    /// A description of the problem and how to fix it.
     pub reason: String,
 }
 
-/// Reads the file at `path`. Words of a command that name a file beside it mean that file, wherever a node starts.
+/// Reads the config file at `path`. A command argument that names a file in the same directory resolves to that file,
+/// regardless of the node's working directory.
 pub fn read(path: &Path) -> Result<ProgramCluster, ConfigFileError> {
     let make_error = |line, reason| ConfigFileError { path: path.to_owned(), line, reason };
     let text = untrusted::read_text(path, MAX_FILE_BYTES).map_err(|error| make_error(None, error.to_string()))?;
@@ -77,7 +78,7 @@ pub fn read(path: &Path) -> Result<ProgramCluster, ConfigFileError> {
     Ok(cluster)
 }
 
-/// The word itself, or if it is the name of a file in `dir`, that file.
+/// Rewrites `word` as a `{here}` path if it names a file in `dir`. Otherwise, returns `word` unchanged.
 fn resolve_relative_path(word: Template<NodeContext>, dir: &Path) -> Template<NodeContext> {
     let name = word.as_str().strip_prefix("./").unwrap_or(word.as_str());
     if name.is_empty() || Path::new(name).is_absolute() || !dir.join(name).is_file() {
@@ -86,7 +87,7 @@ fn resolve_relative_path(word: Template<NodeContext>, dir: &Path) -> Template<No
     Template::new(format!("{{here}}/{name}")).unwrap_or(word)
 }
 
-/// The cluster that a text describes; an `Err` has a line and what is wrong there.
+/// Parses and validates the text of a config file. An error contains a line number and a message.
 pub(crate) fn parse(text: &str) -> Result<ProgramCluster, (usize, String)> {
     let line_at = |byte_offset: usize| 1 + text.get(..byte_offset).unwrap_or_default().matches('\n').count();
     let locate_error = |error: toml::de::Error| {
@@ -126,7 +127,8 @@ pub(crate) fn parse(text: &str) -> Result<ProgramCluster, (usize, String)> {
     Ok(cluster)
 }
 
-/// Rejects the top-level mistakes that serde would accept or describe badly. An error has a byte offset and a message.
+/// Rejects the top-level mistakes that serde would accept or describe poorly. An error contains a byte offset and a
+/// message.
 fn check_top_level(document: &DeTable<'_>) -> Result<(), (usize, String)> {
     let offset = |key: &str| document.get_key_value(key).map(|(key, _)| key.span().start);
     for (old_name, documented_name) in RENAMED_KEYS {
@@ -150,7 +152,7 @@ fn check_top_level(document: &DeTable<'_>) -> Result<(), (usize, String)> {
     }
 }
 
-/// Rejects an unknown name in `maelstrom.consistency_models`. An error has the name and a message.
+/// Rejects an unknown name in `maelstrom.consistency_models`. An error contains the name and a message.
 fn check_consistency_models(cluster: &ProgramCluster) -> Result<(), (&str, String)> {
     let valid_names: Vec<&str> = Model::ALL.iter().map(|model| model.name()).collect();
     let mut names = cluster.maelstrom.iter().flat_map(|options| &options.consistency_models);
@@ -167,7 +169,8 @@ fn take_login(table: &mut DeTable<'_>) -> Result<Login, toml::de::Error> {
     Ok(Login { user: user?, password: password?, database: database? })
 }
 
-/// Returns the byte offset of the key at a TOML path. The path has the documented spelling, and the file may have the old spelling.
+/// Returns the byte offset of the key at a TOML path. `path` uses the documented key names, but the file may use the
+/// old names.
 fn find_key_offset(table: &DeTable<'_>, path: &[String]) -> Option<usize> {
     let name = path.first()?.as_str();
     let old_name = RENAMED_KEYS
@@ -181,7 +184,7 @@ fn find_key_offset(table: &DeTable<'_>, path: &[String]) -> Option<usize> {
     }
 }
 
-/// Rewrites an error of the parser. Adds the advice that only applies to config files.
+/// Rewrites a parser error, adding advice that is specific to config files.
 fn explain_parse_error(message: &str) -> String {
     match NameError::parse(message) {
         // Only the top level has the field `file`, which netsplit sets itself.
@@ -204,7 +207,8 @@ fn explain_parse_error(message: &str) -> String {
     }
 }
 
-/// Returns the top-level key that an unknown key in a nested table stands for. `valid_keys` has the keys of that table.
+/// Returns the top-level key that an unknown key in a nested table probably refers to. `valid_keys` lists the keys of
+/// the nested table.
 fn misplaced_key(name: &str, valid_keys: &[&str]) -> Option<&'static str> {
     let name = RENAMED_KEYS
         .iter()

@@ -1,11 +1,11 @@
-//! Hashes the programs and files that a config file names, so that a replay can tell whether they have changed.
+//! Hashes the programs and files that a config file refers to, so that a replay can detect changes to them.
 
 use std::path::Path;
 
 use super::{ClusterView, ProgramDigests, file_digest, find_installed_program, list_recursively};
 
 impl ClusterView<'_> {
-    /// Its programs as they are here; what is not here is left out.
+    /// Returns the digests of the config's programs and files on this machine. Missing files are omitted.
     pub(crate) fn program_digests(&self) -> ProgramDigests {
         let config_dir = self.config_dir().display().to_string();
         let files = self.all_commands().flat_map(|command| {
@@ -21,7 +21,7 @@ impl ClusterView<'_> {
                 Some((word.replace("{here}/", ""), file_digest(&path).ok()?))
             })
         });
-        // What can't be read is missing here, and ends the run with its reason.
+        // Unreadable files are omitted here. The run itself fails later and reports the reason.
         let copied_files =
             self.copy.iter().flat_map(|name| list_recursively(Path::new(&config_dir), name).unwrap_or_default());
         let copied_files = copied_files.filter_map(|name| {

@@ -1,4 +1,4 @@
-//! What the answer to the request `leader` says.
+//! Finds the leader by sending the config's `leader` request and interpreting the response.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,11 +10,12 @@ use super::route::{RedirectTarget, Routes};
 use super::values::to_plain_text;
 use super::{ClientVersion, ClusterView};
 
-/// By these a node says that it leads itself.
+/// The responses with which a node reports that it is the leader.
 const IS_LEADER_RESPONSES: [&str; 6] = ["true", "t", "1", "leader", "master", "primary"];
 
 impl ClusterView<'_> {
-    /// Whom `node` takes for the leader among `nodes`.
+    /// Returns the member of `nodes` that `node` considers the leader, or `None` if `node` does not report a known
+    /// leader.
     pub(crate) async fn query_leader(
         &self,
         net: &Net,
@@ -28,7 +29,7 @@ impl ClusterView<'_> {
         if IS_LEADER_RESPONSES.contains(&response.as_str()) {
             return Some(node.clone());
         }
-        // A number is no name here: 1 could be either.
+        // A number is not treated as a node name, because `1` could mean either "true" or node 1.
         Routes::new(self, nodes, ClientVersion::Current)
             .resolve_node(&RedirectTarget::parse(&response).host.filter(|host| host.parse::<u64>().is_err())?)
     }

@@ -1,4 +1,5 @@
-//! Limits on the numbers and sizes in a config file. They are checked before anything is allocated for them.
+//! Limits on the numbers and sizes in a config file. The limits are checked before any memory is allocated for those
+//! values.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -15,7 +16,8 @@ const MAX_DURATION: Duration = Duration::from_hours(24);
 const MAX_MAELSTROM_LATENCY_MS: u64 = 10_000;
 const MAX_MAELSTROM_COUNT: u64 = 10_000;
 
-/// The maximum total size of the commands, variables and files after their placeholders are expanded for [`MAX_NODES`] nodes.
+/// The maximum total size of the commands, environment variables and files after their placeholders are expanded for
+/// [`MAX_NODES`] nodes.
 const MAX_EXPANDED_BYTES: u64 = 8 << 20;
 
 /// The size that is assumed for the value of a placeholder such as `{address}` or `{name}`.

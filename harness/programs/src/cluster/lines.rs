@@ -1,4 +1,4 @@
-//! Clients that are programs: what they read and write, one line of JSON for each operation and each answer.
+//! The protocol for client programs. Each operation and each response is one line of JSON.
 //!
 //! ```text
 //! {"node":"n1","address":"10.0.0.1:80","f":"write","key":"k1","value":7}
@@ -20,35 +20,35 @@ use super::workloads::Definition;
 #[doc(hidden)]
 pub use crate::compat::in_cluster_lines::*;
 
-/// What a program answers.
+/// A response from a client program.
 #[derive(Debug, Deserialize)]
 #[serde(tag = "type", rename_all = "lowercase")]
 enum ClientResponse {
-    /// It was done.
+    /// The operation took effect.
     Ok {
         #[serde(default)]
         value: Json,
     },
-    /// It surely had no effect.
+    /// The operation definitely had no effect.
     Fail {
         #[serde(default)]
         error: String,
     },
-    /// Nobody knows.
+    /// The outcome of the operation is unknown.
     Info {
         #[serde(default)]
         error: String,
     },
 }
 
-/// The line that asks for an operation.
+/// Formats the request line for an operation.
 pub(crate) fn format_request(node: &str, address: &str, op: &Op) -> String {
     let mut request = json!({ "node": node, "address": address, "f": op.f });
     if let Some(key) = &op.key {
         request["key"] = key.as_str().into();
     }
     match op.args.as_slice() {
-        // The arguments of a read are what its answer is compared with.
+        // The arguments of a read are only used to check its response, so they are not sent.
         _ if op.f == "read" => {}
         [] => {}
         [value] if op.f != "txn" => request["value"] = value.clone(),
@@ -57,7 +57,7 @@ pub(crate) fn format_request(node: &str, address: &str, op: &Op) -> String {
     format!("{request}\n")
 }
 
-/// What a line says that answers `op`. The outer `Err` says why it is no answer.
+/// Parses the response line for `op`. The outer `Err` explains why the line is not a valid response.
 pub(crate) fn parse_response(workload: &str, op: &Op, line: &str) -> Result<Result<Value, CallError>, String> {
     let response: ClientResponse = serde_json::from_str(line).map_err(|error| {
         let example = r#"{"type":"ok","value":7}"#;
@@ -75,7 +75,7 @@ pub(crate) fn parse_response(workload: &str, op: &Op, line: &str) -> Result<Resu
     })
 }
 
-/// The name or address of the node that a program says it has asked in the end.
+/// Returns the name or address of the last node that the client program contacted, if the response reports it.
 pub(crate) fn responding_node(line: &str) -> Option<String> {
     Some(serde_json::from_str::<Json>(line).ok()?.get("node")?.as_str()?.to_owned())
 }

@@ -1,4 +1,4 @@
-//! The load of a seed. Seed 0 has the usual one, and every other seed one of its own.
+//! Chooses the load for a seed. Seed 0 uses the default load, and every other seed uses a random variation.
 
 use netsplit_runtime::node::dice::labeled_rng;
 use netsplit_workloads::Workload;
@@ -8,7 +8,7 @@ use super::ClusterView;
 use super::workloads::ScriptGenerator;
 
 impl ClusterView<'_> {
-    /// How many clients a seed has and their rate, where these are the usual ones.
+    /// Returns the number of clients and the request rate for a seed, given their default values.
     pub(crate) fn clients_and_rate(&self, seed: u64, (clients, rate): (usize, u32)) -> (usize, u32) {
         let defaults = (clients, self.rate.unwrap_or(rate));
         if seed == 0 {
@@ -18,7 +18,8 @@ impl ClusterView<'_> {
         }
     }
 
-    /// The keys of a seed, and what deals operations on them; `None` if the workload has no keys to vary.
+    /// Returns the key configuration for a seed and the function that generates operations on those keys. Returns
+    /// `None` if the workload has no keys to vary.
     pub(crate) fn keys(&self, workload: &Workload, seed: u64) -> Option<(KeyDistribution, ScriptGenerator)> {
         if self.has_one_object(workload.name) {
             return None;

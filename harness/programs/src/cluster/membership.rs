@@ -1,7 +1,8 @@
 //! Reads a set by checking each element separately.
 //!
-//! Servers disagree on responses such as 0 or an empty body. `SISMEMBER` replies with 0 for an absent element, but `ZRANK` replies with
-//! 0 for a present one. The client resolves such a response by comparing it with the response for a number that was never added.
+//! Servers disagree on the meaning of responses such as 0 or an empty body. `SISMEMBER` replies with 0 for an absent
+//! element, but `ZRANK` replies with 0 for the first element. The client resolves such a response by comparing it with
+//! the response for a number that was never added.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

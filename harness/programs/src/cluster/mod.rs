@@ -1,4 +1,4 @@
-//! Clusters of real programs, each described by a file: how its nodes are started, and by which requests clients use them.
+//! Clusters of real programs. A config file defines how a cluster's nodes start and which requests its clients send.
 //!
 //! ```toml
 //! nodes = 3
@@ -10,30 +10,30 @@
 //! write = { put = "/kv/{key}", body = "{value}" }
 //! ```
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | `file` | reads it; what is wrong is told with its line |
-//! | `validation` | what can't be, though it is well formed |
-//! | `request_checks` | the validation of requests |
-//! | `limits` | the limits on its numbers and sizes |
-//! | `outcome`, `selector`, `values`, `membership` | the outcome and the value of a response, for all protocols |
-//! | [`workloads`] | what clients can do, and the requests that do it |
-//! | `client`, `ask`, [`route`] | operations as requests, and the nodes that they are sent to |
-//! | `connections`, `protocol` | the HTTP, Redis, PostgreSQL and MySQL clients |
-//! | [`lines`] | clients that are programs, and what they read and write |
-//! | `leader` | whom a node takes for the leader |
-//! | `monotonic` | numbers of a node that never go down |
-//! | `load` | the clients, the rate and the keys of a seed |
-//! | `programs` | what each node runs, and with what |
-//! | `version_manager` | the programs behind the shims of pyenv and its kin |
-//! | `one_object` | scripts for requests without a key |
-//! | `identity` | which programs these were, for a replay |
-//! | `trust` | whose programs may run here |
-//! | `real_time` | what can't be done without the engine |
-//! | `system` | the cluster as a system under test, with what it promises |
-//! | [`ready_made`] | clusters of well-known programs |
+//! | `file` | Reads the config file and reports errors with line numbers. |
+//! | `validation` | Finds semantic errors in a parsed config. |
+//! | `request_checks` | Validates requests. |
+//! | `limits` | Enforces the limits on numbers and sizes. |
+//! | `outcome`, `selector`, `values`, `membership` | Determine the outcome and the value of a response, for all protocols. |
+//! | [`workloads`] | Defines the client operations and the requests that implement them. |
+//! | `client`, `ask`, [`route`] | Translate operations into requests and choose the nodes that receive them. |
+//! | `connections`, `protocol` | Implement the HTTP, Redis, PostgreSQL and MySQL clients. |
+//! | [`lines`] | Defines the JSON Lines protocol for client programs. |
+//! | `leader` | Queries a node for the current leader. |
+//! | `monotonic` | Reads per-node numbers that must never decrease. |
+//! | `load` | Chooses the clients, the request rate and the keys for a seed. |
+//! | `programs` | Builds each node's command, environment and files. |
+//! | `version_manager` | Finds the programs behind the shims of pyenv and similar tools. |
+//! | `one_object` | Adapts scripts to requests that have no key. |
+//! | `identity` | Hashes the programs so that a replay can detect changes. |
+//! | `trust` | Decides which programs are allowed to run on this machine. |
+//! | `real_time` | Defines the restrictions of running without the engine. |
+//! | `system` | Describes the cluster as a system under test, including its guarantees. |
+//! | [`ready_made`] | Defines the built-in configs for well-known servers. |
 //!
-//! A plan holds all of it, so that a capsule can be run without the file.
+//! A plan contains the entire config, so a capsule can be replayed without the config file.
 //!
 //! The types that a plan stores are defined in [`netsplit_core::cluster`], and this module re-exports them.
 

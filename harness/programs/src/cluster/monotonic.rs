@@ -1,4 +1,4 @@
-//! Numbers of a node that never go down, such as its term or its commit index.
+//! Reads per-node numbers that must never decrease, such as a node's term or commit index.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use super::requester::{RequestArgs, Requester};
 use super::values::{excerpt, to_plain_text};
 
 impl ClusterView<'_> {
-    /// What asks `node`, and no other one, for a number. An `Err` says why there is none.
+    /// Returns a reader that queries only `node` for a number. A failed read returns the reason as an `Err`.
     pub(crate) fn number_reader(
         &self,
         net: &Net,

@@ -1,4 +1,5 @@
-//! Services that have one register, counter or list: their requests have no key, and so the history must not have several.
+//! Supports services that have a single register, counter or list. Their requests have no key, so the history must use
+//! only one key.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +14,7 @@ impl ClusterView<'_> {
         self.request_table(workload).is_some_and(|table| !table.requests().iter().any(|request| request.has_key()))
     }
 
-    /// The scripts of a workload, all on one key unless its requests can tell keys apart.
+    /// Rewrites a workload's scripts to use a single key if its requests cannot distinguish keys.
     pub(crate) fn adapt_scripts(&self, workload: &str, mut scripts: Vec<Script>) -> Vec<Script> {
         if !self.has_one_object(workload) {
             return scripts;
@@ -23,13 +24,14 @@ impl ClusterView<'_> {
         let mut append_count = 0_u64;
         for op in scripts.iter_mut().flatten().map(|planned| &mut planned.op) {
             op.key = op.key.as_ref().map(|_| SINGLE_KEY.to_owned());
-            // Numbers grow with time: a compare-and-set expects the last write.
+            // Written values increase over time, so the next smaller value is the latest write, which a compare-and-set
+            // should expect.
             if let Some(old) = op.number(1).and_then(|new| written_values.range(..new).next_back()) {
                 op.args[0] = (*old).into();
             }
             for step in op.args.iter_mut().filter(|step| step.is_array()) {
                 step[1] = SINGLE_KEY.into();
-                // Two lists may have had the same number.
+                // Renumber the appends, because different lists may have used the same value.
                 if step[0] == "append" {
                     append_count += 1;
                     step[2] = append_count.into();

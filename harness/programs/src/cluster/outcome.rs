@@ -54,7 +54,7 @@ impl Effect {
     }
 }
 
-/// The config key that lists a response.
+/// The config key that lists a response, and so determines its meaning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ResponseClass {
     Unknown,
@@ -64,10 +64,10 @@ pub(super) enum ResponseClass {
     Ok,
 }
 
-/// The result of one attempt at one node. A read has `None` if the value is missing, and a write always has `None`.
+/// The result of one attempt at one node. The value is `None` for a write, and for a read of a missing value.
 pub(crate) type Outcome = Result<Option<Json>, AttemptError>;
 
-/// The texts that confirm a compare-and-set or set membership.
+/// The response texts that confirm a compare-and-set or set membership.
 const AFFIRMATIVE_WORDS: &[&str] =
     &["ok", "t", "true", "yes", "done", "success", "stored", "swapped", "updated", "applied", "committed"];
 
@@ -96,7 +96,7 @@ const ERROR_MEMBERS: &[&str] = &["error", "errors", "err", "errmsg"];
 const SUCCESS_MEMBERS: &[&str] = &["ok", "success", "succeeded", "applied", "committed", "acknowledged"];
 const STATUS_MEMBERS: &[&str] = &["status", "result"];
 
-/// Everything that is needed to interpret a response.
+/// The context that is needed to interpret a response.
 #[derive(Clone, Copy)]
 pub(super) struct Interpreter<'r> {
     pub(super) request: &'r Request,
@@ -106,7 +106,8 @@ pub(super) struct Interpreter<'r> {
 }
 
 impl Interpreter<'_> {
-    /// Looks the response up in the config. Texts take precedence over statuses, and cautious outcomes over `ok`.
+    /// Looks up the response in the config. Texts take precedence over statuses, and cautious outcomes take precedence
+    /// over `ok`.
     pub(super) fn configured_class(&self, status: Option<u16>, text: &str) -> Option<ResponseClass> {
         let (request, options) = (self.request, self.request.options());
         let none_statuses: Vec<u16> = request.none_statuses().collect();
@@ -124,7 +125,8 @@ impl Interpreter<'_> {
             .map(|entry| entry.0)
     }
 
-    /// Applies the config to a Redis or SQL response with this text. `default` gives the outcome if the config does not list it.
+    /// Applies the config's overrides to a Redis or SQL response. `default` computes the outcome if the config does not
+    /// list `text`.
     pub(super) fn with_overrides(&self, text: &str, default: impl FnOnce() -> Outcome) -> Outcome {
         let outcome = match self.configured_class(None, text) {
             Some(ResponseClass::Ok | ResponseClass::None) => Ok(None),
@@ -139,7 +141,7 @@ impl Interpreter<'_> {
         outcome.map_err(|error| self.follow_redirect(error, text))
     }
 
-    /// Turns a refusal into a redirect if the request's `redirect` key finds a node in it.
+    /// Converts a rejection into a redirect if the request's `redirect` selector finds a node in the response.
     pub(super) fn follow_redirect(&self, error: AttemptError, text: &str) -> AttemptError {
         let redirect_target =
             self.request.redirect.as_ref().and_then(|selector| {
@@ -150,7 +152,8 @@ impl Interpreter<'_> {
             .filter(|redirect_target| !redirect_target.is_null())
             .and_then(|redirect_target| RedirectTarget::parse(&to_plain_text(&redirect_target)).host);
         match error {
-            // A name alone proves nothing: a leader that is deposed in the middle of a write also names its successor.
+            // A leader's name alone does not prove that the write failed. A leader that is deposed during a write also
+            // reports its successor.
             AttemptError::Final(CallError::Refused(reason))
             | AttemptError::Misdirected(CallError::Refused(reason))
             | AttemptError::Unavailable(CallError::Refused(reason) | CallError::Lost(reason))
@@ -230,7 +233,7 @@ fn is_negative_text(text: &str) -> bool {
         || reports_missing_key(text)
 }
 
-/// Returns the error that a successful response contains, as text or as a member such as `error`.
+/// Returns the error in a successful response, if the response is an error text or has a JSON member such as `error`.
 fn error_text(response: &Json) -> Option<String> {
     match response {
         Json::String(text) => is_negative_text(text).then(|| text.clone()),

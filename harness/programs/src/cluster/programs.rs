@@ -1,4 +1,4 @@
-//! What each node runs: the texts of the file with the values of their placeholders.
+//! Builds the program that each node runs by expanding the placeholders in the config's templates.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -13,13 +13,15 @@ use super::words::Words;
 use super::workloads::implements_workload;
 use super::{ClusterView, ExtraNodes, NodeOverride, ProgramCluster};
 
-/// What a program calls its node's folder: it starts there.
+/// The value of the `{folder}` placeholder. A program starts in its node's directory.
 const NODE_DIR: &str = ".";
 
-/// What Erlang's virtual machine is told where nobody sets this variable: a node has one processor, and there spinning only costs time.
+/// The default flags for the Erlang VM if the config does not set `DEFAULT_ERL_FLAGS`. A node has a single CPU, so busy
+/// waiting only wastes time.
 const DEFAULT_ERL_FLAGS: &str = "+S 1 +sbwt none +sbwtdcpu none +sbwtdio none";
 
-/// Whether a program starts Erlang's virtual machine: one of Erlang's and Elixir's own, or that of a release.
+/// Returns whether `program` starts the Erlang VM, either as a standard Erlang or Elixir command or as the start script
+/// of a release.
 fn is_beam(program: &str) -> bool {
     let path = Path::new(program);
     let is_standard_command =
@@ -37,7 +39,7 @@ pub(crate) struct RunContext<'a> {
     pub(crate) config_dir: &'a Path,
 }
 
-/// The texts that a program is started with.
+/// The templates that define how a program starts.
 struct ProgramTemplates<'c> {
     command: &'c Words<NodeContext>,
     prepare: Option<&'c Words<NodeContext>>,
@@ -94,7 +96,8 @@ impl ClusterView<'_> {
         }
     }
 
-    /// The program of each of so many clients with its arguments, if programs do this workload.
+    /// Returns the command line for each of `clients` client programs. The result is empty unless a client program
+    /// implements this workload.
     pub(crate) fn client_programs(&self, workload: &Workload, run: RunContext<'_>, clients: usize) -> Vec<Vec<String>> {
         let Some(program) = self.client.as_ref().filter(|client| implements_workload(client, workload)) else {
             return Vec::new();
@@ -102,7 +105,8 @@ impl ClusterView<'_> {
         (1..=clients).map(|number| self.expand_command(&program.command, run, &format!("{CLIENTS}{number}"))).collect()
     }
 
-    /// A command as `node` runs it. A word with `{peers:each}` is there once for each peer, and split at its spaces.
+    /// Expands a command for `node`. A word that contains `{peers:each}` is repeated for each peer and then split on
+    /// whitespace.
     fn expand_command(&self, command: &Words<NodeContext>, run: RunContext<'_>, node: &str) -> Vec<String> {
         let lookup = |name: &str| self.placeholder_value(run, node, name);
         let mut words = Vec::new();
@@ -130,7 +134,7 @@ impl ClusterView<'_> {
         ProgramTemplates { command, prepare: prepare.as_ref(), environment, files }
     }
 
-    /// What stands for `name` at `node`.
+    /// Returns the value of the placeholder `name` for `node`.
     fn placeholder_value(
         &self,
         RunContext { nodes, seed, config_dir }: RunContext<'_>,
@@ -149,13 +153,14 @@ impl ClusterView<'_> {
             }
             "advertised" => self.node_attribute(nodes, node, "address"),
             "name" | "number" | "address" | "port" => self.node_attribute(nodes, node, name),
-            // One that was left out of a plan leaves its address behind: nobody answers there.
+            // A node that was removed from the plan expands to an address at which no host responds.
             node_name if nodes.iter().any(|node| node == node_name) => address(nodes, node_name).to_string(),
             _ => "10.255.255.1".to_owned(),
         }
     }
 
-    /// The nodes of the kind of `node`, each as `peer` shows it; without `node` itself if `list` is one of peers.
+    /// Returns the nodes of the same kind as `node`, each formatted with the `peer` template. A `peers` list excludes
+    /// `node` itself.
     fn format_node_list(&self, nodes: &[String], node: &str, list: &str) -> Vec<String> {
         let kind = if split_node_name(node).0 == CLIENTS { CLIENT_FACING_PREFIX } else { split_node_name(node).0 };
         let members = nodes
@@ -164,7 +169,7 @@ impl ClusterView<'_> {
         members.map(|node| self.peer.fill(|name| self.node_attribute(nodes, node, name))).collect()
     }
 
-    /// What every node has of its own.
+    /// Returns the name, number, address or port of `node`, as selected by `name`.
     fn node_attribute(&self, nodes: &[String], node: &str, name: &str) -> String {
         match name {
             "name" => node.to_owned(),

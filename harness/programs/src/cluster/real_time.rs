@@ -1,4 +1,4 @@
-//! Clusters in real time: what can't be done to them, and which ports their nodes use.
+//! Support for real-time mode: determines which faults can be injected and which ports the nodes use.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,24 +33,28 @@ fn needs_engine(family: Family) -> bool {
     }
 }
 
-/// Why a run can't be had again.
+/// The message that explains why a real-time run cannot be replayed.
 pub const NO_REPLAY_REASON: &str =
     "a real-time run cannot be replayed or shrunk; see the history and the logs in its run directory";
 
 impl ClusterView<'_> {
-    /// Whether faults of this family can be done to its nodes.
+    /// Returns whether faults of this family can be injected. Real-time mode does not support the faults that need the
+    /// engine.
     pub(crate) fn supports_fault_family(&self, family: &str) -> bool {
         !self.real_time || !Family::from_name(family).is_some_and(needs_engine)
     }
 
-    /// The ports on which its nodes may reach one another: every number of their texts that can be one.
+    /// Returns the ports on which the nodes may connect to each other.
+    ///
+    /// The result includes the configured ports, and every number that could be a port in the nodes' commands,
+    /// environment variables and files.
     pub(crate) fn ports(&self, programs: &BTreeMap<String, NodeProgram>) -> BTreeSet<u16> {
         let config_strings = programs.values().flat_map(|program| {
             let NodeProgram { command, environment, files, .. } = program;
             command.iter().chain(environment.values()).chain(files.values())
         });
         let tokens = config_strings.flat_map(|text| text.split(|c: char| !c.is_ascii_alphanumeric() && c != '.'));
-        // One digit is a number of something else.
+        // A single-digit number is unlikely to be a port.
         let ports = tokens.filter(|token| token.len() > 1).filter_map(|token| token.parse().ok());
         let request_ports = self.requests().filter_map(|request| request.port);
         ports.chain([self.port]).chain(request_ports).filter(|port| *port > 0).collect()

@@ -1,6 +1,6 @@
-//! Rejects requests of a config file that are ambiguous or have a key without an effect.
+//! Validates the requests in a config file. Rejects a request that is ambiguous or that sets a key with no effect.
 //!
-//! Capsules are not subject to these checks, because a stored run must stay replayable.
+//! Capsules (replay files) skip these checks, because a stored run must remain replayable.
 
 use std::collections::BTreeSet;
 
@@ -12,9 +12,9 @@ use super::request_config::{Login, RequestOptions};
 use super::workloads::{RequestTable, visit_request_tables};
 use super::{ClusterView, ProgramCluster};
 
-/// A problem with a request.
+/// A validation error in one request of the config file.
 pub(super) struct RequestError {
-    /// The TOML keys that lead to the request.
+    /// The path of TOML keys to the request.
     pub(super) path: Vec<String>,
     pub(super) reason: String,
 }
@@ -43,7 +43,8 @@ fn visit_requests(cluster: &mut ProgramCluster, mut visit: impl FnMut(&[&str], I
     }
 }
 
-/// Applies the top-level `user`, `password` and `database` to the Redis and SQL requests. Returns whether there are any.
+/// Applies the top-level `user`, `password` and `database` as defaults to the Redis and SQL requests. Returns `true` if
+/// the config has any such request.
 pub(super) fn apply_default_login(cluster: &mut ProgramCluster, defaults: &Login) -> bool {
     let mut is_applied = false;
     visit_requests(cluster, |_, _, request| {
@@ -57,7 +58,7 @@ pub(super) fn apply_default_login(cluster: &mut ProgramCluster, defaults: &Login
 }
 
 impl ClusterView<'_> {
-    /// Returns the first problem with a request.
+    /// Validates all requests in the config, and returns the first error.
     pub(super) fn validate_requests(&self) -> Result<(), RequestError> {
         let mut first_error = None;
         visit_requests(&mut self.0.clone(), |path, intent, request| {
@@ -104,13 +105,15 @@ pub(super) fn reject_if(condition: bool, reason: &str) -> Result<(), String> {
     if condition { Err(reason.into()) } else { Ok(()) }
 }
 
-/// Returns whether a Lua script returns nothing, or returns the reply of a command that is 0 after a successful overwrite.
+/// Returns whether a Lua script fails to report its result. This is the case if the script returns nothing, or if it
+/// returns the reply of `HSET` or `ZADD`, which is 0 after a successful overwrite.
 fn script_hides_result(script: &str) -> bool {
     let script = script.to_ascii_lowercase().replace('"', "'");
     !script.contains("return")
         || ["hset", "zadd"].iter().any(|command| script.contains(&format!("return redis.call('{command}'")))
 }
 
+/// Checks that the request's placeholders and config keys make sense for its intent.
 fn validate_keys(request: &Request, intent: Intent) -> Result<(), String> {
     let options = request.options();
     reject_if(
@@ -137,6 +140,7 @@ fn validate_keys(request: &Request, intent: Intent) -> Result<(), String> {
     )
 }
 
+/// Checks that the request uses only the options that its protocol supports.
 fn validate_protocol(request: &Request, intent: Intent) -> Result<(), String> {
     let options = request.options();
     if let Call::Http(..) = request.call() {

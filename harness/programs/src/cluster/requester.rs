@@ -1,4 +1,5 @@
-//! Asking a cluster for what its file says: one node after the other, until one does it or may have done it.
+//! Sends the requests that a config file defines to a cluster. Nodes are tried in turn until a node has executed the
+//! request or may have executed it.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -20,15 +21,16 @@ use super::route::{AttemptError, RedirectTarget, Retry, Routes};
 use super::template::{RequestContext, Template};
 use super::values::to_plain_text;
 
-/// Nodes that each take the other for the leader would send a request to and fro until its deadline.
+/// The maximum number of redirects to follow. Without a limit, two nodes that each consider the other the leader would
+/// bounce a request until it times out.
 const MAX_REDIRECTS: usize = 5;
 
-/// What a request is about.
+/// The values for the placeholders in a request.
 #[derive(Clone, Copy, Default)]
 pub(super) struct RequestArgs<'o> {
     pub(super) key: &'o str,
     pub(super) value: Option<&'o Json>,
-    /// What a compare-and-set expects.
+    /// The value that a compare-and-set expects.
     pub(super) old: Option<&'o Json>,
 }
 
@@ -50,20 +52,20 @@ impl<'o> RequestArgs<'o> {
     }
 }
 
-/// Asks nodes.
+/// Sends requests to nodes, and handles redirects, failover and node discovery.
 pub(super) struct Requester {
     connections: Connections,
     routes: Rc<Routes>,
-    /// Whether it chooses nodes by itself, beside following redirects.
+    /// Whether the client may choose other nodes on its own, in addition to following redirects.
     pub(super) failover_enabled: bool,
-    /// Asked until it fails once, as the clients of Sentinel do it.
+    /// The discovered node. Requests go to this node until a request fails, as in Redis Sentinel clients.
     discovered_node: Option<Arc<str>>,
-    /// Where the requests of the present operation ended, also those of its forks.
+    /// The last node that each request of the current operation was sent to. The set is shared with all forks.
     final_nodes: Rc<RefCell<BTreeSet<Arc<str>>>>,
 }
 
 impl Requester {
-    /// One that asks only the node that it is given.
+    /// Creates a requester without routes, which contacts only the node that the caller specifies.
     pub(super) fn new(net: &Net, port: u16, deadline: Duration) -> Requester {
         let connections = Connections::new(net.clone(), port, deadline);
         Requester {
@@ -79,7 +81,7 @@ impl Requester {
         Requester { routes: Rc::new(routes), ..self }
     }
 
-    /// Another one, to ask side by side.
+    /// Returns a copy with its own connections, for sending concurrent requests.
     pub(super) fn fork(&self) -> Requester {
         Requester {
             connections: self.connections.fresh_copy(self.connections.deadline),
@@ -98,7 +100,7 @@ impl Requester {
         self.final_nodes.borrow_mut().clear();
     }
 
-    /// The node at which all requests of the operation ended; `None` if there are several.
+    /// Returns the node at which all requests of the operation ended, or `None` if there is not exactly one such node.
     pub(super) fn final_node(&self) -> Option<Arc<str>> {
         let final_nodes = self.final_nodes.borrow();
         final_nodes.first().filter(|_| final_nodes.len() == 1).cloned()
@@ -113,12 +115,12 @@ impl Requester {
         self.connections.version
     }
 
-    /// Sends one request. Returns the value if the request is a read that finds one.
+    /// Sends one request. Returns the value if the request is a read and the value exists.
     pub(super) async fn send(&mut self, node: &Arc<str>, step: Step<'_>) -> Result<Option<Json>, CallError> {
         Ok(self.send_with_retries(node, Payload::Single(step)).await?.pop())
     }
 
-    /// Reads a value; `None` if there is none.
+    /// Reads a value. Returns `None` if the value does not exist.
     pub(super) async fn read(
         &mut self,
         node: &Arc<str>,
@@ -128,7 +130,7 @@ impl Requester {
         self.send(node, (request, Intent::Read, args)).await
     }
 
-    /// Runs one transaction of these requests, all of them SQL; says what each answered.
+    /// Runs the given SQL requests in a single transaction, and returns the result of each request.
     pub(super) async fn transact(&mut self, node: &Arc<str>, steps: &[Step<'_>]) -> Result<Vec<Json>, CallError> {
         self.send_with_retries(node, Payload::Transaction(steps)).await
     }
@@ -160,7 +162,8 @@ impl Requester {
         Ok(response?)
     }
 
-    /// Whom to ask after the last of `tried_nodes` has answered so.
+    /// Returns the next node to try after the last node in `tried_nodes` failed with `error`, or `None` if the request
+    /// must not be retried.
     fn next_target(&self, error: &AttemptError, tried_nodes: &[Arc<str>]) -> Option<(Arc<str>, RedirectTarget)> {
         if self.routes.retry == Retry::Never || matches!(error, AttemptError::Final(_)) {
             return None;
@@ -172,7 +175,8 @@ impl Requester {
         {
             return Some((node, location.clone()));
         }
-        // Who discovers its node asks no other: it might find a master that was replaced, which no real client would.
+        // A client that uses discovery does not try other nodes. It could reach a replaced master, which a real client
+        // would never contact.
         let may_try_other_node = (self.failover_enabled || matches!(error, AttemptError::Misdirected(_)))
             && self.routes.retry == Retry::AnyNode
             && self.routes.discover.is_none();
@@ -182,8 +186,8 @@ impl Requester {
             .map(|node| (node, RedirectTarget::default()))
     }
 
-    /// The node that `[discover]` finds. Who is asked first depends on `planned_node`, so that clients hear different
-    /// opinions.
+    /// Returns the node that the `[discover]` request finds. The first node to query depends on `planned_node`, so that
+    /// different clients see different views of the cluster.
     async fn discover(&mut self, planned_node: &Arc<str>) -> Option<Arc<str>> {
         let Requester { routes, connections, discovered_node, failover_enabled, .. } = self;
         let (request, discovery_nodes) = routes.discover.as_ref().filter(|_| *failover_enabled)?;

@@ -1,6 +1,7 @@
-//! Which node a client asks: the one of its script, the one that a refusal names, the one that it discovers, or the next.
+//! Chooses the node that receives a client's request. The target is the node in the client's script, the node named in
+//! a redirect, a discovered node, or the next untried node.
 //!
-//! **Invariant:** a request is sent again only if it surely had no effect, and only to nodes of the cluster.
+//! **Invariant:** a request is retried only if it definitely had no effect, and only on nodes of the cluster.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -13,31 +14,32 @@ use super::nodes::split_node_name;
 use super::request::Request;
 use super::{ClientVersion, ProgramCluster};
 
-/// A request that was not done as it was meant.
+/// A failed attempt to send a request, classified by whether and where the request can be retried.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum AttemptError {
-    /// It may have had an effect, or every node would refuse it.
+    /// The request must not be retried, because it may have taken effect or because every node would reject it.
     Final(CallError),
-    /// It had no effect, and another node may do it.
+    /// The request had no effect, and another node may accept it.
     Unavailable(CallError),
-    /// The same, of a node that is well and does not serve such requests: a follower that names no leader.
+    /// Like `Unavailable`, but the node is healthy and does not serve this kind of request. An example is a follower
+    /// that does not name the leader.
     Misdirected(CallError),
-    /// It was refused for this reason, and is to be sent there.
+    /// The node rejected the request with a redirect. Holds the reason and the redirect target.
     Moved(String, RedirectTarget),
 }
 
-/// Where a refusal points to; what is left out stays as it was.
+/// The target of a redirect. A field that is `None` keeps its value from the previous attempt.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct RedirectTarget {
     pub(super) host: Option<String>,
     pub(super) port: Option<u16>,
     pub(super) path: Option<String>,
-    /// Redis' `ASK`: the command has to follow an `ASKING`.
+    /// Whether this is a Redis `ASK` redirect, which requires sending `ASKING` before the command.
     pub(super) is_ask_redirect: bool,
 }
 
 impl RedirectTarget {
-    /// That of `http://n2:80/kv`, `10.0.0.2:6379`, `n2` or `/kv`.
+    /// Parses a redirect target such as `http://n2:80/kv`, `10.0.0.2:6379`, `n2` or `/kv`.
     pub(super) fn parse(text: &str) -> RedirectTarget {
         let text = text.strip_prefix("http://").or(text.strip_prefix("//")).unwrap_or(text);
         let (authority, path) = text.split_at(text.find('/').unwrap_or(text.len()));
@@ -66,14 +68,16 @@ impl From<AttemptError> for CallError {
     }
 }
 
-/// What clients know of their cluster. The default knows nothing, and asks nobody else.
+/// The routing information that clients have about the cluster. The default value has no nodes, so it never routes a
+/// request to another node.
 #[derive(Default)]
 pub(super) struct Routes {
     pub(super) retry: Retry,
-    /// The request that discovers a node, and who answers it.
+    /// The discovery request, and the nodes that can respond to it.
     pub(super) discover: Option<(Request, Vec<Arc<str>>)>,
-    /// All, in the order of their addresses.
+    /// All nodes, in address order.
     nodes: Vec<Arc<str>>,
+    /// The nodes that clients send requests to.
     pub(super) client_facing_nodes: Vec<Arc<str>>,
     real_time: bool,
 }
@@ -99,21 +103,21 @@ impl Routes {
         }
     }
 
-    /// The node of this name, number or address.
+    /// Finds the node with the given name, number or IP address. Returns `None` if `host` is not a node of the cluster.
     pub(super) fn resolve_node(&self, host: &str) -> Option<Arc<str>> {
         let Ok(address) = host.parse::<Ipv4Addr>() else {
             let by_number = self.client_facing_nodes.iter().find(|node| split_node_name(node).1 == host);
             return self.nodes.iter().find(|node| &***node == host).or(by_number).cloned();
         };
         let address = match address.octets() {
-            // Both addresses of a node in real time end with its number.
+            // In real-time mode, a node has two loopback addresses. The last octet of both is the node's number.
             [127, 1..=255, 1 | 2, number] if self.real_time => Ipv4Addr::new(10, 0, 0, number),
             _ => address,
         };
         (0..self.nodes.len()).find(|index| node_address(*index) == address).map(|index| self.nodes[index].clone())
     }
 
-    /// The next node after the first of `tried` that is not among them.
+    /// Returns the next node that is not in `tried`. The search starts at the first node in `tried` and wraps around.
     pub(super) fn next_untried_node(&self, tried: &[Arc<str>]) -> Option<Arc<str>> {
         let start_index =
             self.client_facing_nodes.iter().position(|node| tried.first() == Some(node)).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Finds the value in a response, using a request's `value` and `base64` keys.
+//! Extracts the value from a response, as specified by the request's `value` and `base64` config keys.
 
 use base64::Engine as _;
 use base64::alphabet::{STANDARD, URL_SAFE};
@@ -10,7 +10,8 @@ use super::protocol::wire::MAX_ELEMENTS;
 use super::request::{Request, VALUE_PLACEHOLDER};
 use super::values::{excerpt, is_absent_value, parse_embedded_json, to_plain_text, unreadable_response_error};
 
-/// Returns the selected part of a response, or null if it is missing. A pattern matches repeatedly if `is_list` is set.
+/// Returns the selected part of a response, or null if that part is missing. If `is_list` is set, a text pattern
+/// returns all of its matches.
 pub(super) fn select(request: &Request, response: Json, key: &str, is_list: bool) -> Result<Json, CallError> {
     let selected = match &request.value {
         Some(selector) => apply_selector(selector, key, response, is_list)?,
@@ -19,7 +20,8 @@ pub(super) fn select(request: &Request, response: Json, key: &str, is_list: bool
     parse_embedded_json(if request.base64 { decode_base64(selected)? } else { selected })
 }
 
-/// Applies a JSON pointer (RFC 6901) or a text pattern.
+/// Applies `selector` to a response. The selector is either a JSON pointer (RFC 6901) or a text pattern that contains
+/// `{value}`.
 pub(super) fn apply_selector(selector: &str, key: &str, response: Json, is_list: bool) -> Result<Json, CallError> {
     let expanded_selector = selector.replace("{key}", key);
     let Some((prefix, suffix)) = expanded_selector.split_once(VALUE_PLACEHOLDER) else {
@@ -46,7 +48,8 @@ pub(super) fn apply_selector(selector: &str, key: &str, response: Json, is_list:
     }
     match matched_values.next() {
         Some(value) => Ok(value.into()),
-        // A page that lists all keys omits the keys that were never written.
+        // A response that lists all keys omits any key that was never written, so no match means that the key is
+        // absent.
         None if expanded_selector != selector || is_absent_value(&text.trim().into()) => Ok(Json::Null),
         None => Err(unreadable_response_error(format!("it does not match `{selector}`: {}", excerpt(&text)))),
     }
@@ -58,7 +61,8 @@ fn parse_json_lines(text: &str) -> Option<Json> {
     lines.map(|line| serde_json::from_str(line).ok().filter(Json::is_object)).collect()
 }
 
-/// Returns the texts between `prefix` and `suffix` in a line. An empty `suffix` matches the end of the line.
+/// Returns each substring of `line` that is between `prefix` and `suffix`. An empty `suffix` matches the end of the
+/// line.
 fn find_matches<'t>(line: &'t str, prefix: &'t str, suffix: &'t str) -> impl Iterator<Item = &'t str> {
     let mut rest = Some(line);
     std::iter::from_fn(move || {
@@ -72,13 +76,14 @@ fn find_matches<'t>(line: &'t str, prefix: &'t str, suffix: &'t str) -> impl Ite
     })
 }
 
-/// Follows a pointer. `*` selects every element, and so does a member name that is applied to a list.
+/// Resolves the tokens of a JSON pointer. `*` selects every element. A member name that is applied to a list is applied
+/// to every element.
 fn resolve_pointer(json: Json, tokens: &[String]) -> Result<Json, CallError> {
     let Some((token, rest)) = tokens.split_first() else { return Ok(json) };
     match parse_embedded_json(json)? {
         Json::Object(mut members) => match members.remove(token) {
             Some(member) => resolve_pointer(member, rest),
-            // A list of one object has no brackets in newline-delimited JSON.
+            // In newline-delimited JSON, a list with a single object looks like a plain object.
             None if token == "*" && rest.first().is_some_and(|name| members.contains_key(name)) => {
                 resolve_pointer(members.into(), rest)
             }

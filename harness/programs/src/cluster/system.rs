@@ -1,4 +1,4 @@
-//! A cluster as a system under test: its name, and what it promises under which faults.
+//! Describes a cluster as a system under test: its name, its consistency guarantee and the faults that it tolerates.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -13,12 +13,15 @@ use super::template::Template;
 use crate::maelstrom::Maelstrom;
 use crate::maelstrom::options::TOLERATED_FAMILIES;
 
-/// The systems of all clusters that this process has seen. A system is for ever, and a search runs thousands of plans of one
-/// cluster: each is made once.
+/// A cache of the `System` for each cluster that this process has seen, keyed by name and guarantees.
+///
+/// A `System` is leaked to get a `'static` lifetime, and a search runs thousands of plans for one cluster. The cache
+/// ensures that each `System` is created only once.
 static SYSTEM_CACHE: Mutex<BTreeMap<(String, String), &'static System>> = Mutex::new(BTreeMap::new());
 
 impl ClusterView<'_> {
-    /// What reports call it: the first file of the user's own in its command, else its program.
+    /// Returns the cluster's name for reports. Without a configured name, this is the file stem of the first `{here}/`
+    /// file in the command, or else of the program.
     pub(crate) fn display_name(&self) -> String {
         let user_file = || self.command.iter().find_map(|word| word.as_str().strip_prefix("{here}/"));
         let program = || user_file().or(self.command.first().map(Template::as_str)).unwrap_or_default();
@@ -29,7 +32,7 @@ impl ClusterView<'_> {
         if sanitized_name.is_empty() { "cluster".into() } else { sanitized_name }
     }
 
-    /// The system under test.
+    /// Returns the `System` that describes this cluster. The result is cached.
     pub(crate) fn system(&self) -> &'static System {
         let maelstrom_level = self.maelstrom.as_ref().map(Maelstrom::level);
         let workload_names: Vec<&str> = self.workloads().iter().map(|workload| workload.name).collect();
@@ -47,13 +50,15 @@ impl ClusterView<'_> {
             .or_insert_with_key(|(name, _)| Box::leak(Box::new(self.build_system(name))))
     }
 
+    /// Builds the `System` for this cluster. This leaks memory, so the result must be cached.
     fn build_system(&self, name: &str) -> System {
         let tolerated_faults: Vec<&str> = match &self.tolerates {
             None if self.maelstrom.is_some() => TOLERATED_FAMILIES.to_vec(),
             None => MINIMUM.to_vec(),
             Some(families) => families.iter().map(|family| &*family.clone().leak()).chain(["none"]).collect(),
         };
-        // No program can choose the order in which a kernel runs its threads.
+        // Every program must tolerate interleaving faults, because a program cannot control how the kernel schedules
+        // its threads.
         let tolerated_faults = tolerated_faults.into_iter().chain(INTERLEAVE.families.iter().copied());
         let tolerated_faults: &[&str] =
             tolerated_faults.filter(|family| self.supports_fault_family(family)).collect::<Vec<_>>().leak();

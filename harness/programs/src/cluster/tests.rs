@@ -1,4 +1,4 @@
-//! The file as a whole: what it makes of nodes, and how mistakes are told.
+//! Tests of complete config files: the node programs that they produce, and the error messages for invalid configs.
 
 use std::path::Path;
 
@@ -210,7 +210,7 @@ fn program_path_is_resolved_relative_to_the_config_file() {
     let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples/python-store/netsplit.toml");
     let cluster = read(&example).expect("the example is valid");
     let program = &cluster.programs(&all_node_names(&cluster), 7)["n1"];
-    // Where a version manager has it, it is the path of the program behind the shim.
+    // If a version manager installed Python, this is the path of the real interpreter and not of the shim.
     let interpreter = Path::new(&program.command[0]);
     assert!(
         interpreter.ends_with("python3") && !interpreter.starts_with(cluster.config_dir()),

@@ -1,8 +1,11 @@
-//! Which clusters may run their programs on this machine.
+//! Decides which clusters are trusted to run their programs on this machine.
 //!
-//! A capsule is data, and may come from a stranger; one with a cluster names commands that would run with all rights of whoever
-//! replays it. So nothing is started but what somebody here has chosen: by naming the cluster's file, or by saying so of a capsule.
-//! Clusters that left a run behind are remembered in the user's folder for such things, so that the printed commands work.
+//! A capsule (replay file) may come from an untrusted source. A capsule with a cluster config contains commands that
+//! would run with the full permissions of the user who replays it. netsplit therefore only starts programs that the
+//! user has approved, either by passing the config file or by explicitly allowing the capsule.
+//!
+//! When a cluster's run is saved, the approval is stored in the user's state directory, so that the commands that
+//! netsplit prints work later.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -22,28 +25,30 @@ use super::{ClusterView, ExtraNodes, NodeOverride, ProgramCluster, ProgramsNotAl
 use crate::maelstrom::Maelstrom;
 use crate::untrusted::{sanitize, shell_quote};
 
-/// What this process may run.
+/// The fingerprints of the clusters that this process is allowed to run.
 static ALLOWED_FINGERPRINTS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
 impl ClusterView<'_> {
-    /// Lets this process run its programs.
+    /// Allows the current process to run this cluster's programs.
     pub(crate) fn allow(&self) {
         ALLOWED_FINGERPRINTS.lock().unwrap_or_else(PoisonError::into_inner).insert(self.fingerprint());
     }
 
-    /// Lets every later process of this user run them, too. Where nothing can be written, later ones ask again.
+    /// Stores the approval on disk, so that this user's later processes can also run the cluster's programs. If the
+    /// write fails, later processes require approval again.
     pub(crate) fn persist_approval(&self) {
         let Some(file) = approval_path(&self.fingerprint()).filter(|file| !file.exists()) else { return };
         let dir = file.parent().expect("the file has a parent directory");
-        // A cluster that is not remembered is asked about again.
+        // Ignore write errors. The only consequence is that the user must approve the cluster again.
         let _ = fs::create_dir_all(dir).and_then(|()| fs::write(&file, self.display_commands().join("\n") + "\n"));
     }
 
-    /// An `Err` unless this user has chosen to run its programs.
+    /// Returns an error unless the user has approved this cluster's programs or the cluster is built in.
     pub(crate) fn check_allowed(&self) -> Result<(), ProgramsNotAllowedError> {
         let fingerprint = self.fingerprint();
         let is_allowed = || ALLOWED_FINGERPRINTS.lock().unwrap_or_else(PoisonError::into_inner).contains(&fingerprint);
-        // How and when they run is the user's choice, and what runs is ours. Older capsules lack some requests.
+        // A built-in cluster stays trusted if the user only changed how and when its programs run. Older capsules also
+        // lack the `discover` and `leader` requests.
         let with_user_settings = |built_in: ProgramCluster| ProgramCluster {
             real_time: self.real_time,
             date: self.date.clone(),
@@ -72,11 +77,11 @@ impl ClusterView<'_> {
         Err(ProgramsNotAllowedError(sanitize(&commands.join(", "), 1000) + &share_notice))
     }
 
-    /// All that decides what its programs do on this machine.
+    /// Returns a SHA-256 hash of all settings that determine what the cluster's programs do on this machine.
     ///
-    /// The patterns here and in [`classify_nested_keys`] name every field, so that a new config key does not compile until
-    /// it is either hashed or explicitly ignored. Hash a key if it affects which programs run or what they can access.
-    /// Hash a new key only when it is set, so that existing fingerprints stay valid.
+    /// The patterns here and in [`classify_nested_keys`] name every field, so that a new config key does not compile
+    /// until it is either hashed or explicitly ignored. Hash a key if it affects which programs run or what they can
+    /// access. Hash a new key only when it is set, so that existing fingerprints stay valid.
     fn fingerprint(&self) -> String {
         let ProgramCluster {
             command,
@@ -91,7 +96,7 @@ impl ClusterView<'_> {
             port,
             copy,
             share,
-            // Only the file's directory matters, which `here` returns.
+            // Only the config file's directory matters, and it is hashed below as `self.here()`.
             file: _,
             // These keys change how often and when the programs run, but not which programs run.
             nodes: _,
@@ -122,13 +127,13 @@ impl ClusterView<'_> {
         } = self.0;
         let hash_input =
             json!([self.config_dir(), command, prepare, client, environment, files, node, also, peer, separator, port]);
-        // What was remembered without `copy` stays so.
+        // Hash `copy` and `share` only when they are set, so that stored approvals without these keys stay valid.
         let hash_input = if copy.is_empty() { hash_input } else { json!([hash_input, copy]) };
         let hash_input = if share.is_empty() { hash_input } else { json!([hash_input, { "share": share }]) };
         format!("{:x}", Sha256::digest(hash_input.to_string()))
     }
 
-    /// Its commands, for people.
+    /// Returns the cluster's commands, formatted for display.
     fn display_commands(&self) -> Vec<String> {
         let config_dir = self.config_dir().display().to_string();
         let words = |command: &super::words::Words<_>| {
@@ -197,7 +202,8 @@ const fn classify_nested_keys() {
 
 const _: () = classify_nested_keys();
 
-/// The file that says that a cluster is remembered; `None` where the user has no folder.
+/// Returns the path of the file that records the approval of a cluster, or `None` if the user has no state or home
+/// directory.
 fn approval_path(fingerprint: &str) -> Option<PathBuf> {
     let dir_from_env = |variable: &str| std::env::var_os(variable).map(PathBuf::from).filter(|dir| dir.is_absolute());
     let state_dir = dir_from_env("XDG_STATE_HOME").or_else(|| Some(dir_from_env("HOME")?.join(".local/state")))?;

@@ -1,4 +1,5 @@
-//! What can't be, though every part of a cluster's description is well formed. A capsule's may be untrusted: it is asked too.
+//! Semantic validation of a config that has been parsed successfully. Configs in capsules are also validated, because a
+//! capsule may be untrusted.
 
 use std::path::{Component, Path};
 
@@ -11,11 +12,11 @@ use super::template::{NodeContext, Template};
 use crate::builtin;
 use crate::unknown::unknown_name_message;
 
-/// Something that can't be.
+/// A semantic error in a config.
 pub(crate) struct ValidationError {
-    /// A text of the file that it is about.
+    /// The key path or text that locates the error in the config file.
     pub(crate) locator: String,
-    /// What, and what to do.
+    /// A description of the problem and how to fix it.
     pub(crate) reason: String,
 }
 
@@ -24,7 +25,7 @@ fn new_error(locator: &str, reason: String) -> ValidationError {
 }
 
 impl ClusterView<'_> {
-    /// The first thing that can't be.
+    /// Returns the first validation error, or `None` if the config is valid.
     pub(crate) fn validation_error(&self) -> Option<ValidationError> {
         self.find_workload_error()
             .or_else(|| self.find_node_error())
@@ -131,7 +132,7 @@ impl ClusterView<'_> {
         Some(new_error("tolerates", unknown_name_message(("fault family", "fault families"), name, &known_families)))
     }
 
-    /// Every text that a node is started with.
+    /// Returns all templates that are used to start nodes: commands, environment variables and files.
     pub(super) fn node_templates(&self) -> impl Iterator<Item = &Template<NodeContext>> {
         let override_templates =
             self.node.values().flat_map(|node| node.environment.values().chain(node.files.values()));

@@ -1,6 +1,7 @@
 //! Converts response values to history values, in the same way for every protocol.
 //!
-//! Workloads only write positive integers. Zero, false, empty and missing can therefore all mean "nothing" without hiding a write.
+//! Workloads only write positive integers. Zero, false, empty and missing values can therefore all be treated as absent
+//! without hiding a write.
 
 use netsplit_checker::Value;
 use netsplit_runtime::net::call::CallError;
@@ -16,11 +17,11 @@ const MAX_EXCERPT_CHARS: usize = 200;
 const NULL_WORDS: &[&str] =
     &["nil", "(nil)", "<nil>", "null", "none", "undefined", "false", "empty", "(empty)", "missing", "unset", "absent"];
 
-/// Phrases that report an absent key.
+/// Phrases that indicate a missing key.
 const MISSING_KEY_PHRASES: &[&str] =
     &["not found", "not_found", "notfound", "no such key", "does not exist", "unknown key"];
 
-/// An error such as "leader not found" is about the cluster and not about the key.
+/// Words that show that an error such as "leader not found" refers to the cluster and not to a key.
 const CLUSTER_ERROR_WORDS: &[&str] = &["leader", "master", "primary", "quorum", "node", "shard", "replica", "table"];
 
 /// Builds the error for a response that could not be interpreted. The request may have taken effect.
@@ -38,7 +39,7 @@ fn lost_response_error(kind: ErrorKind, reason: &dyn std::fmt::Display) -> CallE
     classify(kind, CallError::Lost(format!("unreadable response: {reason}")))
 }
 
-/// Returns the start of a response, for an error message.
+/// Truncates a response to at most `MAX_EXCERPT_CHARS` characters, for use in an error message.
 pub(super) fn excerpt(text: &str) -> String {
     text.trim_end().chars().take(MAX_EXCERPT_CHARS).collect()
 }
@@ -48,7 +49,8 @@ pub(super) fn to_plain_text(json: &Json) -> String {
     json.as_str().map_or_else(|| json.to_string(), str::to_owned)
 }
 
-/// Parses a string that contains JSON, even if it was encoded twice. Other strings are trimmed.
+/// Parses a string value as JSON, even if it was encoded twice. A string that is not JSON is trimmed, and other values
+/// are returned unchanged.
 pub(super) fn parse_embedded_json(mut json: Json) -> Result<Json, CallError> {
     for _ in 0..2 {
         let Some(text) = json.as_str().map(|text| text.trim_start_matches('\u{feff}').trim()) else { break };
@@ -64,7 +66,7 @@ pub(super) fn parse_embedded_json(mut json: Json) -> Result<Json, CallError> {
     Ok(json)
 }
 
-/// Returns the integer in `17`, `"17"` or `17.0`.
+/// Converts a value such as `17`, `"17"` or `17.0` to an integer. Returns `None` if the value is not an integer.
 pub(super) fn parse_integer(json: &Json) -> Option<i64> {
     if let Some(number) = json.as_i64() {
         return Some(number);
@@ -74,7 +76,7 @@ pub(super) fn parse_integer(json: &Json) -> Option<i64> {
     whole.parse().ok().filter(|_| fraction.bytes().all(|digit| digit == b'0'))
 }
 
-/// Returns whether a short text reports an absent key.
+/// Returns whether `text` is a short message that says that a key does not exist.
 pub(super) fn reports_missing_key(text: &str) -> bool {
     text.len() <= MAX_EXCERPT_CHARS && {
         let text = text.to_ascii_lowercase();
@@ -106,7 +108,7 @@ pub(super) fn unwrap_scalar(json: Json) -> Result<Json, CallError> {
     Err(undecodable_response_error(&WireError::TooDeep))
 }
 
-/// Converts the result of a register read.
+/// Converts the response to a register read into a history value. An absent value becomes `Value::Nil`.
 pub(super) fn decode_register(response: Option<Json>) -> Result<Value, CallError> {
     match unwrap_scalar(response.unwrap_or_default())? {
         // -1 is a common sentinel for an absent key.
@@ -119,7 +121,7 @@ pub(super) fn decode_register(response: Option<Json>) -> Result<Value, CallError
     }
 }
 
-/// Converts the result of a counter read.
+/// Converts the response to a counter read into a history value. An absent value becomes 0.
 pub(super) fn decode_counter(response: Option<Json>) -> Result<Value, CallError> {
     match decode_register(response)? {
         Value::Nil => Ok(Value::Int(0)),
@@ -146,6 +148,7 @@ pub(super) fn decode_list(response: Option<Json>) -> Result<Vec<Json>, CallError
     Ok(items)
 }
 
+/// Appends the scalar elements of `json` to `output`, descending into nested lists, objects and delimited text.
 fn flatten(json: Json, depth: usize, output: &mut Vec<Json>) -> Result<(), CallError> {
     if depth > MAX_DEPTH {
         return Err(undecodable_response_error(&WireError::TooDeep));
@@ -182,7 +185,8 @@ fn push_element(element: &Json, output: &mut Vec<Json>) -> Result<(), CallError>
     if output.len() >= MAX_ELEMENTS {
         return Err(undecodable_response_error(&WireError::TooManyElements));
     }
-    // An outer join or an aggregate without rows yields NULL elements. A zero is kept, because no client added it.
+    // Skip NULL elements, which an outer join or an aggregate over no rows can produce. Keep a zero so that the checker
+    // sees it, because no client adds zero.
     match parse_integer(element) {
         Some(number) => output.push(number.into()),
         None if is_absent_value(element) => {}
@@ -191,7 +195,8 @@ fn push_element(element: &Json, output: &mut Vec<Json>) -> Result<(), CallError>
     Ok(())
 }
 
-/// Converts one value for the history. Anything other than an integer was never written, and is kept as text for the report.
+/// Converts one JSON value to a history value. Clients only write integers, so any other value is kept as text for the
+/// report.
 pub(super) fn to_history_value(json: &Json) -> Value {
     parse_integer(json).map_or_else(|| Value::text(excerpt(&to_plain_text(json))), Value::Int)
 }

@@ -1,5 +1,8 @@
-//! Programs of version managers. What pyenv, rbenv, asdf and mise put on the PATH is a shim, which would start shells at every start of a
-//! node, and choose the version by the node's folder: the manager is asked once instead, in the folder of the cluster's file.
+//! Resolves programs that were installed by a version manager.
+//!
+//! pyenv, rbenv, asdf and mise put shims on the `PATH`. A shim would spawn shells every time a node starts, and would
+//! select the version based on the node's directory. This module instead queries the version manager once, in the
+//! directory of the config file.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -12,20 +15,21 @@ use super::ClusterView;
 use super::find_installed_program;
 use crate::untrusted;
 
-/// By the name of a program, and the folder in which its version is chosen.
+/// Maps a program name and the directory that selects its version to the program's real path.
 type ResolvedPaths = BTreeMap<(String, PathBuf), Option<PathBuf>>;
 
 static RESOLVED_PATHS: Mutex<ResolvedPaths> = Mutex::new(BTreeMap::new());
 
 impl ClusterView<'_> {
-    /// Where the program of this name really is, if a version manager has installed it.
+    /// Returns the real path of the program `name` if a version manager installed it.
     pub(super) fn resolve_managed_program(&self, name: &str) -> Option<PathBuf> {
         let path = find_installed_program(name).filter(|_| !name.contains('/'))?;
         if !path.parent()?.ends_with("shims") {
-            // nvm has no shims, but its `npm` looks for `node` on the PATH.
+            // nvm does not use shims, but its `npm` looks for `node` on the `PATH`.
             return path.ancestors().nth(3)?.ends_with("versions/node").then_some(path);
         }
-        // A manager obeys files of the folder, which a stranger's capsule could choose.
+        // A version manager reads config files from the directory, and an untrusted capsule could choose that
+        // directory.
         self.check_allowed().ok()?;
         let mut cache = RESOLVED_PATHS.lock().unwrap_or_else(PoisonError::into_inner);
         cache
@@ -35,11 +39,12 @@ impl ClusterView<'_> {
     }
 }
 
-/// `None` if the manager does not say: then the shim runs, and its complaint is in the log.
+/// Runs the version manager's `query_version_manager` command in `dir`. Returns `None` if the command does not print a
+/// valid path. In that case the node runs the shim, and any error from the shim appears in the node's log.
 fn query_version_manager(shim: &Path, name: &str, dir: &Path) -> Option<PathBuf> {
     let mut command = Command::new(find_version_manager(shim)?);
     command.args(["which", name]).current_dir(dir);
-    // pyenv and its kin look for their versions in the home folder unless their shim says otherwise.
+    // pyenv and similar tools look for versions in the home directory unless the shim exports a `*_ROOT` variable.
     let script = read_shim_script(shim).unwrap_or_default();
     let exported_vars = script.lines().filter_map(|line| line.strip_prefix("export ")?.split_once('='));
     command.envs(
@@ -50,7 +55,8 @@ fn query_version_manager(shim: &Path, name: &str, dir: &Path) -> Option<PathBuf>
         .filter(|path| path.is_absolute() && path.is_file())
 }
 
-/// A shim ends with `exec MANAGER exec PROGRAM`, or is a link to mise.
+/// Returns the path of the version manager that owns `shim`. A shim is either a script that ends with
+/// `exec MANAGER exec PROGRAM` or a symlink to mise.
 fn find_version_manager(shim: &Path) -> Option<PathBuf> {
     shim.canonicalize().ok().filter(|target| target.ends_with("mise")).or_else(|| {
         let script = read_shim_script(shim)?;

@@ -1,4 +1,4 @@
-//! Programs that speak Maelstrom's protocol by their standard input and output.
+//! The deployment for programs that use the Maelstrom protocol over stdin and stdout.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -21,14 +21,14 @@ use netsplit_core::deployment::{
     Deployment, InstalledPrograms, MIN_RECOVERY_TIME, MessageProtocol, RunParams, RunSelection, Settings, Timing,
 };
 
-/// The programs of this description, and what their clients do.
+/// A deployment of Maelstrom nodes, defined by a cluster config and the Maelstrom options.
 pub(super) struct MaelstromDeployment<'c> {
     pub(super) cluster: &'c ProgramCluster,
     pub(super) options: &'c Maelstrom,
 }
 
 impl MaelstromDeployment<'_> {
-    /// What it has in common with all programs.
+    /// Returns the general program deployment, which provides the behavior that is not specific to Maelstrom.
     fn base_deployment(&self) -> ProgramDeployment<'_> {
         ProgramDeployment(ClusterView(self.cluster))
     }
@@ -43,7 +43,7 @@ impl Deployment for MaelstromDeployment<'_> {
             has_tcp_backoff: false,
             diagnoses_config: false,
             checks_exits: false,
-            // The nodes do not have to communicate, and then a partition has no effect.
+            // The nodes are not required to communicate with each other, so a partition may have no effect.
             requires_effective_fault: false,
             ..self.base_deployment().settings()
         }
@@ -63,7 +63,7 @@ impl Deployment for MaelstromDeployment<'_> {
             recovery: MIN_RECOVERY_TIME,
             deadline: self.options.deadline(),
             tick_ms,
-            // Clients are close to the nodes.
+            // Client links have the minimum latency of one tick.
             client_link_ms: Some(tick_ms),
             node_link_ms: Some(self.options.link_ms()),
             ..self.base_deployment().timing(rate, clients, has_setup)
@@ -97,8 +97,8 @@ impl Deployment for MaelstromDeployment<'_> {
     fn programs(&self, run: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
         let Some(mut installed) = self.base_deployment().programs(run)? else { return Ok(None) };
         if run.tick_ms == Maelstrom::SHORT_TICK_MS {
-            // With one processor Go is up to 20 ms late with each line that it waited for, and with two it takes twice the time of this
-            // machine: it gets them where clients ask often.
+            // With one processor, Go can take up to 20 ms to notice each input line. With two processors, the run takes
+            // twice as much host time. Go therefore gets two processors only when the request rate is high.
             for program in installed.nodes.values_mut() {
                 program.environment.entry("GOMAXPROCS".to_owned()).or_insert_with(|| "2".to_owned());
             }

@@ -1,4 +1,4 @@
-//! Programs of Linux, which a cluster's file describes.
+//! The deployment for Linux programs that are described by a cluster config file.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use netsplit_core::deployment::{
     Attempt, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams, Server, Settings, Timing,
 };
 
-/// The programs of this description.
+/// A deployment of the programs in a cluster config.
 pub(super) struct ProgramDeployment<'c>(pub(super) ClusterView<'c>);
 
 impl Deployment for ProgramDeployment<'_> {
@@ -53,7 +53,7 @@ impl Deployment for ProgramDeployment<'_> {
 
     fn timing(&self, _rate: u32, _clients: usize, _has_setup: bool) -> Timing {
         let ProgramCluster { start, quiet, deadline, .. } = *self.0;
-        // A server that needs long to agree may need several tries to take a member back.
+        // A server that is slow to converge may need several attempts before a member can rejoin.
         let recovery = quiet.saturating_mul(3).clamp(MIN_RECOVERY_TIME, Duration::from_mins(1));
         Timing { start, quiet, recovery, deadline, tick_ms: DEFAULT_TICK_MS, client_link_ms: None, node_link_ms: None }
     }

@@ -1,4 +1,4 @@
-//! What judges the histories: the checkers of netsplit's own, under the names that the workloads' operations have.
+//! Selects the checkers for each Maelstrom workload, and adapts netsplit's checkers to Maelstrom's operation names.
 
 use netsplit_checker::finding::Finding;
 use netsplit_checker::judge::judge;
@@ -45,7 +45,7 @@ fn isolation_checkers(options: &Maelstrom, name: &'static str) -> Vec<Box<dyn Ch
     options.consistency_models.iter().map(level).collect()
 }
 
-/// Whether each value came back.
+/// Checks that at least one `echo` request succeeded.
 struct EchoChecker;
 
 impl Checker for EchoChecker {
@@ -58,12 +58,12 @@ impl Checker for EchoChecker {
             return Verdict::Unknown(Cause::Undecided("the history's invocations and completions do not match".into()));
         };
         let successes = operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
-        // An answer with another value is none: its node is told of it.
+        // A response with the wrong value is reported as a protocol error of its node, and never completes as `ok`.
         if successes.count() == 0 { Verdict::vacuous("no `echo` request succeeded") } else { Verdict::VALID }
     }
 }
 
-/// A set to which `broadcast` adds.
+/// Checks the broadcast workload as a set, treating each `broadcast` as an `add`.
 struct BroadcastChecker(SetFull);
 
 impl Checker for BroadcastChecker {
@@ -84,7 +84,8 @@ impl Checker for BroadcastChecker {
     }
 }
 
-/// Logs. Whoever polls them from their beginning at the end is a new consumer: it knows nothing of what its client polled before.
+/// Checks Kafka-style logs. A final poll starts from the beginning of the logs, so it is treated as a new consumer that
+/// is independent of the client's earlier polls.
 struct KafkaChecker;
 
 impl Checker for KafkaChecker {
@@ -104,10 +105,10 @@ impl Checker for KafkaChecker {
     }
 }
 
-/// More than there are processes in any run.
+/// The offset that is added to the process ID of a final poll. It exceeds the number of processes in any run.
 const FINAL_CONSUMER_OFFSET: u64 = 1 << 40;
 
-/// Transactions at a level of isolation.
+/// Checks transactions against an isolation level.
 struct IsolationChecker {
     name: &'static str,
     level: String,
@@ -124,7 +125,8 @@ impl Checker for IsolationChecker {
     }
 }
 
-/// Whether every kind of request was ever answered, as Maelstrom's `stats` has it: a node that stays silent shows nothing wrong.
+/// Checks that each request type succeeded at least once, like Maelstrom's `stats` checker. Otherwise a node that never
+/// responds would pass.
 struct SuccessChecker(ErrorKinds);
 
 /// A compare-and-set counts as unsupported after this many errors, if it never succeeded and never reported a mismatch.
@@ -144,7 +146,7 @@ impl Checker for SuccessChecker {
             }
         }
         let failed_kinds = kinds.iter().filter(|(.., succeeded)| !succeeded);
-        // A compare-and-set may be refused for good reasons each time.
+        // A correct node may reject every compare-and-set.
         let cas_errors = history.events.iter().filter(|event| &*event.f == "cas" && event.kind != Event::Invoke);
         let cas_errors: Vec<ErrorKind> =
             cas_errors.filter_map(|event| Some(self.0.get(event.error.as_deref()?)?.kind)).collect();
@@ -167,8 +169,9 @@ impl Checker for SuccessChecker {
     }
 }
 
-/// Whether enough requests were answered with success.
+/// Checks that a minimum fraction of requests succeeded.
 struct AvailabilityChecker {
+    /// The minimum success rate, in parts per million.
     min_ppm: u32,
 }
 

@@ -1,4 +1,4 @@
-//! A client of nodes that speak the protocol: it has one request open, and ignores late answers.
+//! The client for Maelstrom nodes. It has at most one request in flight, and ignores late responses.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,10 +19,10 @@ use super::message::{Message, body_type, into_object};
 use super::options::Kind;
 use super::{Maelstrom, validation};
 
-/// What a body is called whose type is the operation's.
+/// The JSON body of a request or response.
 type Body = Map<String, Json>;
 
-/// Asks nodes.
+/// Sends requests to nodes and waits for their responses.
 pub(super) struct RpcClient {
     net: Net,
     workload: Kind,
@@ -36,7 +36,7 @@ struct MaelstromClient {
     consumer: Consumer,
 }
 
-/// A client, each of whose calls has this deadline.
+/// Creates a client whose requests time out after `deadline`.
 pub(crate) fn client(options: &Maelstrom, net: &Net, deadline: Duration) -> Box<dyn Client> {
     let rpc = RpcClient { net: net.clone(), workload: options.workload, deadline, socket: None, last_msg_id: 0 };
     Box::new(MaelstromClient { rpc, consumer: Consumer::default() })
@@ -69,7 +69,7 @@ impl RpcClient {
         };
         let body = match self.call(node, &op.f, request).await {
             Ok(body) => body,
-            // It says what the register holds: nothing.
+            // A missing key means that the register is empty, which is a successful read.
             Err(error) if error.is_missing_key() && op.f == "read" && self.workload == Kind::LinKv => {
                 return Ok(Value::Nil);
             }
@@ -86,7 +86,8 @@ impl RpcClient {
         })
     }
 
-    /// Asks a node. What does not fit the request is no answer: nobody knows what it was meant to say.
+    /// Sends a request to `node` and returns the response body. An invalid response counts as lost, because its meaning
+    /// is unknown.
     pub(super) async fn call(&mut self, node: &Arc<str>, f: &str, request: Json) -> Result<Body, RequestError> {
         let not_sent = |error: std::io::Error| CallError::NotSent(error.to_string());
         if self.socket.is_none() {

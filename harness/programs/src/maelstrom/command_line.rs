@@ -1,4 +1,4 @@
-//! The command that draws a run again, as its report prints it.
+//! Builds the command line that reports print for regenerating a Maelstrom run.
 
 use std::fmt::Write;
 use std::time::Duration;
@@ -7,13 +7,13 @@ use clap::ValueEnum;
 
 use super::Maelstrom;
 
-/// What a flag's value is called.
+/// Returns the command-line spelling of a flag value.
 fn value_name(value: &impl ValueEnum) -> String {
     value.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
 }
 
-/// The command for a nemesis and seeds, of a program with its arguments on so many nodes. The length of the runs, the rate and the
-/// number of clients are not known of a plan that was cut down.
+/// Returns the command that tests the program `argv` on `nodes` nodes with the given nemesis and seeds. `size` holds
+/// the run length, request rate and number of clients, and is `None` for a shrunk plan.
 pub(crate) fn build(
     options: &Maelstrom,
     argv: &[String],

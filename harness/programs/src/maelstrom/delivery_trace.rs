@@ -1,4 +1,5 @@
-//! Who never heard of what is missing: the messages that would have told a node of a lost element, and what became of them.
+//! Explains a lost element by tracing the messages that carried it to the node that missed it, and whether those
+//! messages arrived.
 
 use std::time::Duration;
 
@@ -10,16 +11,16 @@ use super::workloads::VALUE_BASE;
 use crate::recording::Recording;
 use crate::recording::format_timestamp;
 
-/// Of a longer message the record does not keep all.
+/// The maximum message size that is recorded in full, in bytes. Longer messages are truncated.
 const MAX_RECORDED_BYTES: u32 = 400;
 
-/// So many messages are told of.
+/// The maximum number of lost messages that are listed.
 const MAX_LISTED_MESSAGES: usize = 3;
 
-/// The longest message that is told whole, in characters.
+/// The maximum number of characters shown for a message.
 const MAX_MESSAGE_CHARS: usize = 120;
 
-/// Adds to the evidence for a lost element what its node heard of it.
+/// If `evidence` describes a lost element, appends steps that show whether the element was delivered to the node.
 pub(crate) fn explain_lost_element(evidence: &mut Evidence, recording: &Recording) {
     if evidence.anomaly == "lost" {
         let steps = delivery_steps(evidence, recording).unwrap_or_default();
@@ -27,7 +28,8 @@ pub(crate) fn explain_lost_element(evidence: &mut Evidence, recording: &Recordin
     }
 }
 
-/// The numbers in a value that clients wrote, which no other number of a run is likely to be.
+/// Returns the client-written numbers in `value`. They are large enough that other numbers in the run are unlikely to
+/// match.
 pub(crate) fn written_numbers(value: &Value) -> Vec<String> {
     match value {
         Value::Int(number) if *number >= VALUE_BASE => vec![number.to_string()],
@@ -36,7 +38,7 @@ pub(crate) fn written_numbers(value: &Value) -> Vec<String> {
     }
 }
 
-/// Whether a text has this number, and not only one that begins or ends like it.
+/// Returns whether `text` contains `number` as a whole number, and not as part of a longer number.
 fn contains_number(text: &[u8], number: &[u8]) -> bool {
     let is_digit = |index: Option<usize>| index.and_then(|index| text.get(index)).is_some_and(u8::is_ascii_digit);
     let is_match = |(index, window): (usize, &[u8])| {

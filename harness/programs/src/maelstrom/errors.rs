@@ -1,7 +1,8 @@
-//! Maelstrom's error codes, and what each one means for the outcome of an operation.
+//! Maelstrom's error codes and their effect on the outcome of an operation.
 //!
-//! The source is the section "Errors" of `doc/protocol.md` in `jepsen-io/maelstrom`. Every code is a legal response, so an error is never
-//! a finding by itself. A *definite* error guarantees that the operation did not happen and never will.
+//! The source is the section "Errors" of `doc/protocol.md` in `jepsen-io/maelstrom`. Every code is a legal response, so
+//! an error is never a finding by itself. A *definite* error guarantees that the operation did not happen and never
+//! will.
 
 use netsplit_runtime::net::call::CallError;
 

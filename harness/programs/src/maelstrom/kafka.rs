@@ -1,4 +1,4 @@
-//! `kafka`: clients send messages to logs, and poll those that they follow, from where they were.
+//! The `kafka` workload. Clients append messages to logs, and poll their assigned logs from their current offsets.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,19 +16,19 @@ use super::client::RpcClient;
 use super::errors::RequestError;
 use super::transactions::KeyPool;
 
-/// One in so many operations of a client chooses the logs that it follows.
+/// On average, one in this many client operations is an `assign`, which selects the logs to poll.
 const ASSIGN_ONE_IN: u32 = 16;
 
-/// The last polls ask for so many logs at once.
+/// The number of logs that each final poll requests.
 const FINAL_POLL_BATCH_SIZE: usize = 10;
 
-/// Where a client is in the logs that it follows.
+/// A client's position in each of its assigned logs.
 #[derive(Default)]
 pub(super) struct Consumer {
     next_offsets: BTreeMap<String, i64>,
 }
 
-/// What each client does: it follows some logs, sends to any, and polls.
+/// Generates the client scripts, which mix `assign`, `send` and `poll` operations.
 pub(super) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     let mut keys = KeyPool::new(options);
     let mut scripts = generate_scripts(rng, shape, |rng| {
@@ -42,7 +42,7 @@ pub(super) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape) 
         Op::new("send", [json!([["send", key.to_string(), message]])])
     });
     for script in &mut scripts {
-        // Whoever follows nothing polls nothing.
+        // Start with an `assign`, because a client without assigned logs has nothing to poll.
         if let Some(first) = script.first_mut() {
             first.op = Op::new("assign", KeyPool::new(options).active_names());
         }
@@ -50,7 +50,7 @@ pub(super) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape) 
     scripts
 }
 
-/// Polls of all logs that were sent to, from their beginning.
+/// Returns the final polls, which read every log that was written from its beginning.
 pub(super) fn final_polls(scripts: &[Script]) -> Vec<Op> {
     let sends = scripts.iter().flatten().filter(|planned| planned.op.f == "send");
     let mut keys: Vec<&str> = sends.filter_map(|planned| planned.op.args[0][0][1].as_str()).collect();
@@ -90,7 +90,8 @@ impl Consumer {
         }
     }
 
-    /// Follows these logs from where it was in them, or else from where somebody has committed to be.
+    /// Assigns the logs in `op` to this consumer. Each log resumes from the consumer's own position if it has one, and
+    /// otherwise after the committed offset.
     async fn assign(&mut self, rpc: &mut RpcClient, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
         let response = Json::Object(rpc.call(node, "list_committed_offsets", json!({ "keys": op.args })).await?);
         let committed =
@@ -115,7 +116,8 @@ impl Consumer {
     }
 }
 
-/// Polls these logs until nothing new comes. Some nodes refuse to poll a log that nobody has sent to yet: then each is polled alone.
+/// Polls the logs in `keys` until no new messages arrive. Some nodes reject a poll that includes a log with no
+/// messages, in which case each log is polled separately.
 async fn poll_all(rpc: &mut RpcClient, node: &Arc<str>, keys: &str) -> Result<Value, CallError> {
     let keys: Vec<&str> = keys.split(' ').collect();
     let mut messages_by_key = BTreeMap::new();

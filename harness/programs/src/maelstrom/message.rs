@@ -1,30 +1,31 @@
-//! A line of the protocol: `{"src": "n1", "dest": "c2", "body": {"type": "echo_ok", …}}`, and what is wrong with one.
+//! Parses and formats Maelstrom messages. Each message is one line of JSON, such as `{"src": "n1", "dest": "c2",
+//! "body": {"type": "echo_ok", …}}`.
 
 use serde_json::{Map, Value as Json, json};
 
-/// The longest part of a line that is quoted, in characters.
+/// The maximum number of characters of a line that are quoted in an error.
 const MAX_QUOTED_CHARS: usize = 200;
 
-/// A message.
+/// A Maelstrom protocol message.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Message {
     pub(super) src: String,
     pub(super) dest: String,
     pub(super) body: Map<String, Json>,
-    /// Whether it has a number of its own, as Maelstrom gives to every message.
+    /// Whether the message already has the top-level `id` field that Maelstrom adds to every message.
     has_id: bool,
 }
 
-/// What is wrong with a line.
+/// The reason that a line is not a valid message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct MessageError {
-    /// The name of such findings.
+    /// The anomaly name under which the error is reported.
     pub(super) kind: &'static str,
-    /// What, and what to do, as the end of a sentence about the node.
+    /// The problem and a suggested fix, phrased as the end of a sentence whose subject is the node.
     pub(super) text: String,
 }
 
-/// A text as it is quoted: in one line, and not too long.
+/// Formats `text` for an error message: escaped to a single line, truncated and wrapped in backticks.
 pub(super) fn quote(text: &str) -> String {
     let mut escaped: String = text.trim_end().chars().take(MAX_QUOTED_CHARS).flat_map(char::escape_debug).collect();
     if text.trim_end().chars().count() > MAX_QUOTED_CHARS {
@@ -34,7 +35,7 @@ pub(super) fn quote(text: &str) -> String {
 }
 
 impl Message {
-    /// Reads a line that a node printed.
+    /// Parses a line that a node printed.
     pub(super) fn parse(line: &[u8]) -> Result<Message, MessageError> {
         let quoted_line = || quote(&String::from_utf8_lossy(line));
         let Ok(json) = serde_json::from_slice::<Json>(line) else {
@@ -58,7 +59,7 @@ impl Message {
             None => Err(malformed(&format!("it has no `{field}`"))),
         };
         let (src, dest) = (take_string("src")?, take_string("dest")?);
-        // What nodes say to one another is their own matter.
+        // Messages between nodes may have any body.
         let is_to_node = dest.strip_prefix('n').is_some_and(|number| number.parse::<usize>().is_ok());
         let body = match fields.remove("body") {
             Some(Json::Object(body)) => body,
@@ -72,33 +73,34 @@ impl Message {
         Ok(Message { src, dest, body, has_id: fields.contains_key("id") })
     }
 
-    /// The message with this body.
+    /// Creates a message from `src` to `dest`.
     pub(super) fn new(src: &str, dest: &str, body: Map<String, Json>) -> Message {
         Message { src: src.to_owned(), dest: dest.to_owned(), body, has_id: false }
     }
 
-    /// Its type.
+    /// Returns the `type` field of the body, or an empty string if it is missing.
     pub(super) fn kind(&self) -> &str {
         body_type(&self.body)
     }
 
-    /// The number that its answer will name.
+    /// Returns the ID that a response refers to in its `in_reply_to` field.
     pub(super) fn msg_id(&self) -> Option<u64> {
         self.body.get("msg_id").and_then(Json::as_u64)
     }
 
-    /// The number of the message that it answers.
+    /// Returns the `msg_id` of the request that this message responds to.
     pub(super) fn in_reply_to(&self) -> Option<u64> {
         self.body.get("in_reply_to").and_then(Json::as_u64)
     }
 
-    /// As a line without its end.
+    /// Serializes the message as one line of JSON, without a trailing newline.
     pub(super) fn to_line(&self) -> Vec<u8> {
         let Message { src, dest, body, .. } = self;
         json!({ "src": src, "dest": dest, "body": body }).to_string().into_bytes()
     }
 
-    /// The line of it that its receiver reads: `line` as it was written, with the number that Maelstrom gives it.
+    /// Returns the bytes to deliver to the receiver: the original `line` with a trailing newline, and with Maelstrom's
+    /// `id` field added if it is missing.
     pub(super) fn line_with_id(&self, line: &[u8], id: u64) -> Vec<u8> {
         let line = line.trim_ascii();
         match line.strip_prefix(b"{") {
@@ -107,7 +109,7 @@ impl Message {
         }
     }
 
-    /// What a report shows of it: its body, the type first, without the numbers that only programs need.
+    /// Formats the body for a report, with the type first and without `msg_id` and `in_reply_to`.
     pub(super) fn summary(&self) -> String {
         if self.kind().is_empty() {
             return json!(self.body).to_string();
@@ -119,12 +121,12 @@ impl Message {
     }
 }
 
-/// The type of a body.
+/// Returns the `type` field of a message body, or an empty string if it is missing.
 pub(super) fn body_type(body: &Map<String, Json>) -> &str {
     body.get("type").and_then(Json::as_str).unwrap_or_default()
 }
 
-/// The fields of an object in braces.
+/// Returns the fields of a JSON object, or an empty map for any other value.
 pub(super) fn into_object(json: Json) -> Map<String, Json> {
     match json {
         Json::Object(fields) => fields,

@@ -1,4 +1,5 @@
-//! Cuts as Maelstrom makes them: between nodes only, so that clients and services reach all of them, and what is sent meanwhile is lost.
+//! Maelstrom-style partitions. They separate only nodes, so clients and services can still reach every node. Messages
+//! across a partition are dropped.
 
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
-/// Takes the place of the nemesis of this name where nodes speak the protocol.
+/// Replaces the built-in `partition` nemesis for Maelstrom nodes.
 pub(crate) const PARTITION: Nemesis = Nemesis {
     name: "partition",
     about: "partitions of any shape that drop messages between nodes; clients and services can still reach every node",
@@ -16,13 +17,13 @@ pub(crate) const PARTITION: Nemesis = Nemesis {
     schedule,
 };
 
-/// How long it is from the beginning of a cut to its end, and from there to the next, on average.
+/// The mean duration of a partition, which is also the mean time between partitions.
 const MEAN_INTERVAL_MS: u64 = 10_000;
 
-/// The shortest cut.
+/// The minimum duration of a partition.
 const MIN_DURATION_MS: u64 = 500;
 
-/// The first cut begins in the first half, however short the run is.
+/// Generates the partition schedule. The first partition starts in the first half of the run, even if the run is short.
 fn schedule(rng: &mut ChaCha8Rng, cluster: &Cluster, phase: Phase) -> Schedule {
     let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
     let max_duration_ms = (2 * MEAN_INTERVAL_MS * u64::from(phase.calm_permille) / 1000).max(2 * MIN_DURATION_MS);

@@ -1,25 +1,25 @@
-//! The program of a node: whether it can be run at all, said in words before anything starts.
+//! Checks that a node's program can be executed, so that a problem is reported clearly before the run starts.
 
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-/// What a program for Linux begins with.
+/// The magic bytes at the start of a Linux executable.
 const ELF_MAGIC: &[u8] = b"\x7fELF";
 
-/// Where every node finds programs.
+/// The default `PATH` of every node.
 const DEFAULT_PATH: &str = "/usr/local/bin:/usr/bin:/bin";
 
-/// A program that can be run.
+/// A program that passed the checks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Executable {
-    /// Its path, absolute, since every node starts in a folder of its own.
+    /// The absolute path. A relative path would not work, because each node starts in its own directory.
     pub path: String,
-    /// The `PATH` that its interpreter needs, if that is not where every node looks.
+    /// The `PATH` needed to find the program's interpreter, or `None` if the default `PATH` is sufficient.
     pub search_path: Option<String>,
 }
 
-/// The program at `path`. An `Err` says why it can't be run, and what to do.
+/// Checks the program at `path`. The error explains why the program cannot be executed and how to fix it.
 pub fn find(path: &Path) -> Result<Executable, String> {
     let display_path = path.display().to_string();
     let absolute = std::path::absolute(path).map_err(|error| format!("{display_path}: {error}"))?;
@@ -40,7 +40,7 @@ pub fn find(path: &Path) -> Result<Executable, String> {
     Ok(Executable { path: absolute.to_string_lossy().into_owned(), search_path })
 }
 
-/// The `PATH` on which `/usr/bin/env` finds an interpreter; `None` if it is that of every node.
+/// Returns a `PATH` on which `/usr/bin/env` finds `interpreter`, or `None` if the default `PATH` is sufficient.
 fn interpreter_search_path(display_path: &str, interpreter: &str) -> Result<Option<String>, String> {
     let has_interpreter = |dir: &Path| dir.join(interpreter).is_file();
     if std::env::split_paths(DEFAULT_PATH).any(|dir| has_interpreter(&dir)) {
@@ -54,7 +54,8 @@ fn interpreter_search_path(display_path: &str, interpreter: &str) -> Result<Opti
     Ok(Some(format!("{}:{DEFAULT_PATH}", interpreter_dir.display())))
 }
 
-/// A script names its interpreter in its first line: the one that `/usr/bin/env` is to find, if it does so that way.
+/// Checks that a file starts with the ELF magic or a valid `#!` line. Returns the interpreter name if the `#!` line
+/// uses `/usr/bin/env` to look it up.
 fn check_header(display_path: &str, header: &[u8]) -> Result<Option<String>, String> {
     let Some(rest) = header.strip_prefix(b"#!") else {
         let suggested_shebang = match Path::new(display_path).extension().and_then(|extension| extension.to_str()) {

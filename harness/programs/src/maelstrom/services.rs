@@ -1,4 +1,5 @@
-//! The services that nodes may ask: stores and a clock of Maelstrom's, with what each promises there (`src/maelstrom/service.clj`).
+//! Maelstrom's built-in services: three key-value stores and a timestamp oracle. Their guarantees follow
+//! `src/maelstrom/service.clj`.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
@@ -19,16 +20,16 @@ use super::message::{Message, into_object};
 use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
 use crate::recording::node_errors;
 
-/// Their names.
+/// The host names of the services.
 pub(crate) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
 
-/// So many states of `seq-kv` may be read.
+/// The number of recent states of `seq-kv` that a read may observe.
 const MAX_RETAINED_STATES: usize = 32;
 
-/// How many copies `lww-kv` has.
+/// The number of replicas of `lww-kv`.
 const REPLICAS: usize = 2;
 
-/// Starts them all, each on a host of its own, which no fault hits.
+/// Starts each service on its own host. Faults never target these hosts.
 pub(crate) fn start(sim: &mut Sim<'_>, options: &Maelstrom, seed: u64, net: impl Fn(&str) -> Net) {
     for name in SERVICES {
         let (net, options) = (net(name), options.clone());
@@ -62,27 +63,28 @@ async fn serve(name: &'static str, net: Net, options: Maelstrom, mut rng: ChaCha
     }
 }
 
-/// Values by the JSON of their keys.
+/// A key-value store, indexed by the JSON text of each key.
 type Store = BTreeMap<String, Rc<Json>>;
 
 enum Service {
-    /// One store, whose operations happen one after the other.
+    /// A single store that executes operations one at a time.
     Linearizable(Store),
     Sequential(Sequential),
-    /// Copies that are merged at random; the last write wins, by a clock of each copy.
+    /// Replicas that are merged at random. The last write wins, according to each replica's logical clock.
     LastWriteWins(Vec<Replica>),
-    /// The next timestamp.
+    /// A timestamp oracle, holding the next timestamp.
     Clock(u64),
 }
 
-/// What changes nothing may read an earlier state, but never one before that which its client knows.
+/// A sequentially consistent store. An operation that changes nothing may observe an old state, but never a state older
+/// than its client has already seen.
 #[derive(Default)]
 struct Sequential {
-    /// The last states, the newest last.
+    /// The most recent states, from oldest to newest.
     states: VecDeque<Store>,
-    /// The number of the newest.
+    /// The version number of the newest state.
     newest_version: u64,
-    /// The number of the state that each client read last.
+    /// The version that each client observed last.
     client_versions: BTreeMap<String, u64>,
 }
 
@@ -174,7 +176,7 @@ impl Replica {
     }
 }
 
-/// The answer of a store, and what it writes.
+/// Executes a request against `store`. Returns the response, and the entry to write if there is one.
 fn handle(store: &Store, body: &Map<String, Json>, allows_create: bool) -> (Json, Option<(String, Rc<Json>)>) {
     let field = |name: &str| body.get(name).cloned().unwrap_or_default();
     let key = field("key").to_string();

@@ -1,6 +1,8 @@
-//! A node's program and the network: what it prints becomes messages, and what arrives becomes lines on its standard input.
+//! Connects a node's process to the network. Lines that the process prints become messages, and incoming messages
+//! become lines on its standard input.
 //!
-//! A process begins with `init`, and for `broadcast` with `topology`, whoever it was before a crash.
+//! Every process first receives `init`, followed by `topology` in the `broadcast` workload. This also applies to a
+//! process that restarts after a crash.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -28,13 +30,13 @@ use crate::recording::log::with_host;
 use crate::recording::node_errors;
 use crate::stdio_protocol::{Input, Protocol, StdioSession};
 
-/// How long a node has to answer `init`.
+/// The time that a node has to complete initialization.
 const INIT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long a message to oneself takes.
+/// The latency of a message that a node sends to itself.
 const LOOPBACK_LATENCY: Duration = Duration::from_millis(5);
 
-/// What all nodes of a run have in common.
+/// The Maelstrom protocol settings that all nodes of a run share.
 pub(crate) struct MaelstromProtocol {
     options: Maelstrom,
     nodes: Vec<Arc<str>>,
@@ -42,7 +44,7 @@ pub(crate) struct MaelstromProtocol {
 }
 
 impl MaelstromProtocol {
-    /// That of these nodes.
+    /// Creates the protocol settings for `nodes`.
     pub(crate) fn new(options: Maelstrom, nodes: &[String], seed: u64) -> MaelstromProtocol {
         MaelstromProtocol { options, nodes: nodes.iter().map(|node| node.as_str().into()).collect(), seed }
     }
@@ -60,7 +62,7 @@ impl Protocol for MaelstromProtocol {
     }
 }
 
-/// What a process has yet to answer.
+/// The initialization message that a process has not yet acknowledged.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum PendingAck {
     Init,
@@ -68,7 +70,7 @@ enum PendingAck {
     Nothing,
 }
 
-/// One process of a node; clones are the same.
+/// A shared handle to the session with one process of a node.
 #[derive(Clone)]
 struct Session(Rc<Process>);
 
@@ -83,11 +85,11 @@ struct Process {
 struct State {
     pending_ack: PendingAck,
     buffer: LineBuffer,
-    /// What each client asked last.
+    /// The most recent request from each client.
     last_requests: BTreeMap<String, Message>,
-    /// How many messages it was given.
+    /// The number of messages delivered to the process.
     delivered_count: u64,
-    /// How many it sent to other nodes.
+    /// The number of messages that the process sent to other nodes and services. It wraps on overflow.
     sent_count: u16,
     rng: ChaCha8Rng,
 }
@@ -109,7 +111,7 @@ impl StdioSession for Session {
 }
 
 impl Session {
-    /// A process that was just started on the node of this number.
+    /// Starts a session with a newly spawned process on the node with index `node_index`.
     async fn start(
         protocol: Rc<MaelstromProtocol>,
         input: Input,
@@ -139,7 +141,7 @@ impl Session {
         self.0.protocol.nodes.iter().map(|node| &**node).collect()
     }
 
-    /// Sends something to the program that no network carries.
+    /// Delivers an initialization message directly to the process, bypassing the network.
     fn send_init_message(&self, body: Json) {
         let message = Message::new(INIT_CLIENT, &self.0.name, into_object(body));
         self.write_to_stdin(&message, &message.to_line());
@@ -195,7 +197,8 @@ impl Session {
         if protocol.options.log_net_send {
             self.log("sends", line);
         }
-        // Whoever passes a request on may do so in the name of its client, who then gets the answer.
+        // A node may forward a request with the client as its `src`, so that the response goes directly to the client.
+        // Any known name is therefore accepted.
         if address::resolve(&message.src, &protocol.nodes).is_none() {
             let text = format!("sent a message with the unknown `src` {}; set `src` to {name}", quote(&message.src));
             node_errors::record(name, "unknown-src", text);
@@ -225,7 +228,7 @@ impl Session {
         self.0.socket.send((&host, port), exchange, line, message.summary().as_bytes(), delay);
     }
 
-    /// The program answers what it was started with.
+    /// Handles the process's response to `init` or `topology`.
     fn handle_init_response(&self, message: &Message) {
         let Process { protocol, name, .. } = &*self.0;
         let pending_ack = self.0.state.borrow().pending_ack;
@@ -259,7 +262,7 @@ impl Session {
         });
     }
 
-    /// Whether an answer to a client fits what it asked.
+    /// Validates a response to a client against that client's request, and records any protocol error.
     fn validate_response(&self, message: &Message) {
         let name = &*self.0.name;
         let Some(in_reply_to) = message.in_reply_to() else {
@@ -270,7 +273,7 @@ impl Session {
             return node_errors::record(name, "no-in-reply-to", text);
         };
         let state = self.0.state.borrow();
-        // An answer to an earlier request is late, and nobody waits for it.
+        // Ignore a late response to an earlier request, because the client is no longer waiting for it.
         let Some(request) =
             state.last_requests.get(&message.dest).filter(|request| request.msg_id() == Some(in_reply_to))
         else {

@@ -1,4 +1,5 @@
-//! Transactions on a few keys at a time, each of which is written so often and then left for another, as Elle's generators have it.
+//! Generates transactions over a small set of active keys. As in Elle's generators, each key is replaced after a fixed
+//! number of writes.
 
 use netsplit_workloads::op::generate_scripts;
 use netsplit_workloads::{Op, Script, Shape};
@@ -9,11 +10,11 @@ use serde_json::{Value as Json, json};
 use super::Maelstrom;
 use super::workloads::VALUE_BASE;
 
-/// The keys in use, each with how often it was written.
+/// The active keys, each with its write count.
 pub(super) struct KeyPool {
     active: Vec<(usize, usize)>,
     next_key: usize,
-    /// The number that was written last, to whatever key.
+    /// The last value written to any key.
     last_value: i64,
     max_writes: usize,
 }
@@ -29,12 +30,12 @@ impl KeyPool {
         }
     }
 
-    /// Their names.
+    /// Returns the names of the active keys.
     pub(super) fn active_names(&self) -> Vec<String> {
         self.active.iter().map(|(key, _)| key.to_string()).collect()
     }
 
-    /// One of them, the first more often than the last: transactions are to meet.
+    /// Returns the index of a random active key. Low indices are more likely, so that transactions conflict.
     fn random_index(&self, rng: &mut ChaCha8Rng) -> usize {
         let count = self.active.len();
         rng.random_range(0..count).min(rng.random_range(0..count))
@@ -44,7 +45,7 @@ impl KeyPool {
         self.active[self.random_index(rng)].0
     }
 
-    /// A key with a number that was never written.
+    /// Returns a key to write and a value that has never been written.
     pub(super) fn next_write(&mut self, rng: &mut ChaCha8Rng) -> (usize, i64) {
         let index = self.random_index(rng);
         let (key, write_count) = &mut self.active[index];
@@ -59,7 +60,7 @@ impl KeyPool {
     }
 }
 
-/// What each client does; `write_op` is the name of what writes.
+/// Generates the script of each client. `write_op` is the name of the write micro-operation.
 pub(super) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape, write_op: &str) -> Vec<Script> {
     let mut keys = KeyPool::new(options);
     generate_scripts(rng, shape, |rng| {
@@ -75,7 +76,7 @@ pub(super) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape, 
     })
 }
 
-/// Whether a transaction only reads.
+/// Returns whether a transaction is read-only.
 pub(super) fn is_read_only(op: &Op) -> bool {
     op.args.iter().all(|step| step[0] == "r")
 }

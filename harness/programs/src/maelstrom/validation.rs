@@ -1,4 +1,5 @@
-//! Whether an answer fits its request: its type, its fields, and in a transaction every operation that was asked for.
+//! Validates a response against its request: the type, the required fields and, for a transaction, every requested
+//! operation.
 
 use serde_json::{Map, Value as Json};
 
@@ -166,7 +167,8 @@ fn find_problem(workload: Kind, request: &Map<String, Json>, response: &Map<Stri
     }
 }
 
-/// Maelstrom takes any list for an answer: one that lacks an operation, or has another key, hides what it should show.
+/// Validates the response to a transaction. Maelstrom accepts any list, but a missing operation or a changed key could
+/// hide an anomaly.
 fn validate_transaction(workload: Kind, requested: &Json, returned: Option<&Json>) -> Option<Problem> {
     let Some(Json::Array(returned)) = returned else { return Some(Problem::MissingField(Field::Transaction)) };
     let requested = requested.as_array()?;

@@ -1,4 +1,5 @@
-//! The workloads under their names in Maelstrom. A client asks one node, as there, and all written numbers are new.
+//! Defines the workloads under their Maelstrom names. As in Maelstrom, each client sends all its requests to one node.
+//! Written numbers are unique.
 
 use std::time::Duration;
 
@@ -17,19 +18,19 @@ use super::options::Kind;
 use super::{Maelstrom, kafka, transactions};
 use crate::recording::error_kinds::ErrorKinds;
 
-/// Numbers that are written begin here, so that a message about one is known by it.
+/// The base for written numbers. It is large enough that a written number can be recognized inside a message.
 pub(super) const VALUE_BASE: i64 = 1000;
 
 fn read_op() -> Op {
     Op::new("read", [] as [i64; 0])
 }
 
-/// The kind of this number.
+/// Returns the workload kind with index `KIND`.
 fn kind<const KIND: usize>() -> Kind {
     Kind::value_variants()[KIND]
 }
 
-/// What clients do where nobody chose other options.
+/// Generates the client scripts with the default options.
 fn default_scripts<const KIND: usize>(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     scripts(&Maelstrom::new(kind::<KIND>()), rng, shape)
 }
@@ -43,7 +44,7 @@ fn default_checkers<const KIND: usize>(guarantee: ConsistencyGuarantee) -> Vec<B
     super::checkers::checkers(&Maelstrom::new(kind::<KIND>()), guarantee, &ErrorKinds::new())
 }
 
-/// A workload whose clients ask for nothing before the main phase or after it.
+/// Defines a workload without setup operations or final reads.
 const fn basic_workload<const KIND: usize>(name: &'static str, about: &'static str) -> Workload {
     Workload {
         name,
@@ -100,7 +101,7 @@ const LIN_KV: Workload = Workload {
     name: "lin-kv",
     about: "reads, writes and compare-and-set operations; each key must be linearizable",
     needs: &[],
-    // One read shows whether a node is back.
+    // A single read is enough to show that a node has recovered.
     finale: |scripts| keys(scripts).last().map(|key| Op::on(key, "read", &[])).into_iter().collect(),
     ..registers_with_cas(default_client::<{ Kind::LinKv as usize }>)
 };
@@ -130,7 +131,7 @@ const KAFKA: Workload = Workload {
     )
 };
 
-/// The workload of a kind.
+/// Returns the workload definition for `kind`.
 pub(crate) fn for_kind(kind: Kind) -> &'static Workload {
     match kind {
         Kind::Echo => &ECHO,
@@ -146,7 +147,7 @@ pub(crate) fn for_kind(kind: Kind) -> &'static Workload {
     }
 }
 
-/// What each client does. It asks the node of its own number, as in Maelstrom.
+/// Generates the script of each client. As in Maelstrom, client `i` always uses node `i` modulo the number of nodes.
 pub(crate) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     let mut last_value = VALUE_BASE;
     let mut next_value = move || {

@@ -1,4 +1,4 @@
-//! What programs see of their connections to one another and to themselves.
+//! Tests how programs experience connections to other nodes and to themselves.
 
 use netsplit_nemesis::{CutKind, Fault, Schedule};
 use serde_json::json;
@@ -6,12 +6,13 @@ use serde_json::json;
 use super::{PYTHON, build_case, node_logs, require, step};
 use netsplit_core::simulate::run;
 
-/// The log of three nodes that run these for three seconds, after what all of them need.
+/// Runs one Python snippet on each of three nodes for three seconds, and returns the log. Each snippet gets the common
+/// imports.
 fn run_scripts(scripts: [&str; 3]) -> String {
     run_scripts_with_faults(Vec::new(), scripts)
 }
 
-/// The same while these faults come and go.
+/// Like `run_scripts`, but injects the faults in `schedule`.
 fn run_scripts_with_faults(schedule: Schedule, scripts: [&str; 3]) -> String {
     let command_for = |code: &str| json!([PYTHON, "-u", "-c", format!("import socket, time\n{code}\ntime.sleep(100)")]);
     let [first, second, third] = scripts.map(command_for);
@@ -54,7 +55,7 @@ except OSError as error: print(error)";
     assert!(log.contains("n2: [Errno 104] Connection reset by peer"), "{log}");
 }
 
-/// A cut between the first two nodes.
+/// Returns a schedule that partitions the first two nodes from each other.
 fn partition(at_ms: u64, duration_ms: u64, kind: CutKind) -> Schedule {
     let sides = vec![vec!["n1".into()], vec!["n2".into()]];
     vec![step(1, at_ms, duration_ms, Fault::Cut { kind, sides })]

@@ -1,4 +1,4 @@
-//! Programs that end, ask for what is not there, or do what can't be repeated.
+//! Tests programs that exit, request unavailable resources or behave nondeterministically.
 
 use serde_json::json;
 
@@ -6,7 +6,8 @@ use super::{PYTHON, STORE_COMMAND, build_case, node_logs, require, run_with_cust
 use netsplit_core::judge::{Overall, check_run};
 use netsplit_core::simulate::run;
 
-/// Serves numbers that were put, after so many seconds; a request that writes is answered with this status.
+/// A server for a set of numbers. The first argument is the HTTP status of every response, and the second is the delay
+/// of each read in seconds.
 const SET_SERVER: &str = r"
 import http.server, json, sys, time
 status, seconds, numbers = int(sys.argv[1]), int(sys.argv[2]), []
@@ -55,7 +56,7 @@ fn exited_program_is_restarted_and_reported_with_its_last_output() {
 #[test]
 fn connection_outside_the_cluster_fails_and_is_logged() {
     require(PYTHON);
-    // an address that is reserved for documentation
+    // This address is reserved for documentation.
     let recording = run_with_custom_node("import socket; socket.create_connection(('192.0.2.1', 9))").unwrap();
     assert!(node_logs(&recording).contains("n2: 192.0.2.1:9 is not in the cluster"), "{}", recording.log);
     assert!(recording.exits[0].reason.contains("No route to host"), "{:?}", recording.exits[0]);
@@ -68,7 +69,8 @@ fn nondeterministic_syscall_is_an_error_and_not_a_finding() {
     assert!(error.contains("on `n2` called `ptrace`, which the engine cannot run deterministically"), "{error}");
 }
 
-/// It answers writes, of which the first operation is one, and ends with a `KeyError` at every read.
+/// A client program that responds to writes, and exits with a `KeyError` on every read. The run's first operation is a
+/// write.
 const WRITE_ONLY_CLIENT: &str = r#"
 import json, sys
 for line in sys.stdin:

@@ -1,4 +1,4 @@
-//! A small store of links in Python, three nodes under all kinds of faults.
+//! Tests a small three-node link store, written in Python, under many kinds of faults.
 
 use std::process::Command;
 
@@ -11,7 +11,7 @@ use netsplit_core::capsule::digest;
 use netsplit_core::judge::{Overall, check_run};
 use netsplit_core::simulate::{log, run};
 
-/// Set in the process that runs the case for a test in another one.
+/// The environment variable that marks the child process of the cross-process test.
 const CHILD_ENV_VAR: &str = "NETSPLIT_TEST_ALONE";
 
 fn mixed_fault_schedule() -> Schedule {
@@ -57,7 +57,7 @@ fn a_run_in_another_process_is_equal() {
     assert!(stdout.contains(&format!("digest {digest}")), "{stdout}");
 }
 
-/// After a second n2 sends n3 100 kB over a connection, and as much in datagrams. n3 says what it has.
+/// After one second, n2 sends n3 100 kB over a TCP connection and another 100 kB in datagrams. n3 logs its progress.
 const BULK_TRANSFER_SCRIPT: &str = r"
 import socket, sys, time
 datagrams = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)

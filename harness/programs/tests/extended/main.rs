@@ -30,8 +30,8 @@ fn require(program: &str) {
     assert!(Path::new(program).exists(), "this test needs `{program}`; install it with `.ci/install`");
 }
 
-/// A case of three nodes as a cluster file describes them, with clients for so long. Its main phase begins at once if the
-/// description has no `start`.
+/// Builds a case that runs for `seconds`, from the config file fields in `overrides`. By default, it has three nodes
+/// and the main phase starts immediately.
 fn build_case(seconds: u64, schedule: Schedule, overrides: &Json) -> Case {
     let mut description = json!({
         "name": "store",
@@ -51,7 +51,7 @@ fn build_case(seconds: u64, schedule: Schedule, overrides: &Json) -> Case {
     generated.with_plan(Plan { schedule, ..generated.plan.clone() }).unwrap()
 }
 
-/// Three nodes that serve registers.
+/// Builds a case with three nodes that serve registers.
 fn store_case(seconds: u64, schedule: Schedule) -> Case {
     build_case(seconds, schedule, &json!({ "command": STORE_COMMAND }))
 }
@@ -61,18 +61,18 @@ const STORE_COMMAND: [&str; 4] = [PYTHON, "{here}/store.py", "{n1}", "{name}"];
 
 const PYTHON: &str = "/usr/bin/python3";
 
-/// What the nodes logged, each line after its host.
+/// Returns the nodes' log lines, each prefixed with its host.
 fn node_logs(recording: &Recording) -> String {
     let lines: Vec<String> = log::lines(&recording.log).map(|line| format!("{}: {}\n", line.host, line.text)).collect();
     lines.concat()
 }
 
-/// A fault for a time.
+/// Builds a schedule step for `fault`.
 fn step(id: u32, at_ms: u64, lasts_ms: u64, fault: Fault) -> Step {
     Step { id, at_ms, lasts_ms, mid_sync: false, fault }
 }
 
-/// A case of one node of three that does something else than to serve registers, and what is left of its run.
+/// Runs a three-node store in which n2 executes the Python `code` instead of serving registers.
 fn run_with_custom_node(code: &str) -> Result<Recording, SimulationError> {
     let nodes = json!({ "n2": { "command": [PYTHON, "-c", code] } });
     run(&build_case(3, Vec::new(), &json!({ "command": STORE_COMMAND, "node": nodes })))

@@ -1,4 +1,4 @@
-//! Numbers that must never go down.
+//! Tests the `[monotonic]` check for counters that must never decrease.
 
 use netsplit_nemesis::{Delay, Fault, Schedule};
 use serde_json::json;
@@ -7,7 +7,8 @@ use super::{PYTHON, build_case, require, step};
 use netsplit_core::judge::{Overall, Results, check_run};
 use netsplit_core::simulate::run;
 
-/// One node with registers in a file. `/count` is how often it was asked for that, modulo its argument.
+/// A server that stores registers in a file. `/count` returns the number of previous `/count` requests, modulo the
+/// script's argument.
 const COUNTER_SERVER: &str = r"
 import dbm.dumb, http.server, itertools, sys
 counts, registers = itertools.count(), dbm.dumb.open('registers')

@@ -1,4 +1,4 @@
-//! Three real Redis servers, two of which copy the first, under a cut that kills their connections.
+//! Tests a real Redis primary and two replicas under a partition that breaks their connections.
 
 use netsplit_checker::{Kind, Value};
 use netsplit_nemesis::{CutKind, Fault};

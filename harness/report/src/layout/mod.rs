@@ -1,5 +1,5 @@
-//! The shell of every page that netsplit writes: one file that loads nothing, reads without JavaScript, and is safe to open
-//! whatever it shows.
+//! The HTML template for every page that netsplit writes. Each page is a single file that loads no external resources,
+//! works without JavaScript, and is safe to open even if its content is untrusted.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -10,23 +10,23 @@ use crate::untrusted::escape_for_file;
 
 const STYLE: &str = include_str!("page.css");
 
-/// Sorts and filters the rows of a table.
+/// The script that sorts and filters table rows.
 pub const TABLE_SCRIPT: &str = include_str!("table.js");
 
-/// A page but for what it says.
+/// The settings of an HTML page, without its content.
 pub struct Page<'a> {
-    /// Its name.
+    /// The page title.
     pub title: &'a str,
-    /// What it looks like beside the common style.
+    /// CSS that is added to the common style sheet.
     pub style: &'static str,
-    /// What makes it better with JavaScript.
+    /// Inline scripts that add optional interactive features.
     pub scripts: &'a [&'static str],
-    /// Whether its form may ask who served it.
+    /// Whether the page may submit forms to the server that served it.
     pub may_ask: bool,
 }
 
 impl Page<'_> {
-    /// The page with this `header` and `main`; `class` is that of its body.
+    /// Renders the page with the given `header` and `main` content. `class` is the CSS class of the `body` element.
     pub fn html(&self, class: Option<&str>, header: &Markup, main: &Markup) -> String {
         // `maud` escapes markup, but it lets control characters and bidi overrides through.
         let [header, main] = [header, main].map(|markup| PreEscaped(escape_for_file(&markup.0)));
@@ -52,7 +52,7 @@ impl Page<'_> {
     }
 }
 
-/// A text of our own in which names stand between backticks.
+/// Renders text written by netsplit, and wraps each span between backticks in a `code` element.
 pub fn render_inline_code(text: &str) -> Markup {
     html! {
         @for (index, part) in text.split('`').enumerate() {
@@ -61,7 +61,8 @@ pub fn render_inline_code(text: &str) -> Markup {
     }
 }
 
-/// Nothing may be loaded, and nothing may run but these scripts: a second wall behind the escaping.
+/// Returns a Content Security Policy that blocks all external resources and all scripts except `scripts`. The policy is
+/// a second line of defense after HTML escaping.
 pub fn content_security_policy(scripts: &[&str], allow_forms: bool) -> String {
     let hash = |script: &&str| format!(" 'sha256-{}'", STANDARD.encode(Sha256::digest(script)));
     let hashes: String = scripts.iter().map(hash).collect();

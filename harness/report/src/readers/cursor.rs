@@ -1,6 +1,7 @@
-//! Takes the fields of a binary message one after another. Each is `None` where the message ends before it.
+//! Reads the fields of a binary message in sequence. Every method returns `None` if the message ends before the field
+//! does.
 
-/// The bytes that are not yet taken.
+/// A cursor that holds the unread bytes of a message.
 pub(super) struct Cursor<'b>(pub(super) &'b [u8]);
 
 impl<'b> Cursor<'b> {
@@ -14,25 +15,25 @@ impl<'b> Cursor<'b> {
         Some(self.take(1)?[0])
     }
 
-    /// An unsigned big-endian number.
+    /// Reads an unsigned big-endian integer that is `width_bytes` long.
     pub(super) fn read_uint(&mut self, width_bytes: usize) -> Option<usize> {
         Some(self.take(width_bytes)?.iter().fold(0, |number, byte| (number << 8) | usize::from(*byte)))
     }
 
-    /// Bytes that follow their length, which has this width.
+    /// Reads a length-prefixed byte string. The length prefix is `width_bytes` long.
     pub(super) fn read_length_prefixed(&mut self, width_bytes: usize) -> Option<&'b [u8]> {
         let length_bytes = self.read_uint(width_bytes)?;
         self.take(length_bytes)
     }
 
-    /// A text that ends with a zero.
+    /// Reads a NUL-terminated string.
     pub(super) fn read_c_string(&mut self) -> Option<String> {
         let length_bytes = self.0.iter().position(|byte| *byte == 0)?;
         Some(lossy_string(&self.take(length_bytes + 1)?[..length_bytes]))
     }
 }
 
-/// Bytes as a text, whether they are UTF-8 or not.
+/// Converts bytes to a string, replacing invalid UTF-8.
 pub(super) fn lossy_string(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }

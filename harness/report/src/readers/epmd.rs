@@ -1,4 +1,5 @@
-//! What an Erlang node asks the port mapper of another before it connects.
+//! Decodes the Erlang Port Mapper Daemon (EPMD) protocol, which a node uses to look up another node's port before
+//! connecting.
 //!
 //! Source: Erlang/OTP, ERTS User's Guide, "Distribution Protocol", "EPMD Protocol".
 

@@ -1,7 +1,8 @@
-//! Readers of protocols whose messages can only be understood from the beginning of their connection: a file each, and a line in
-//! [`READERS`].
+//! Readers for protocols that must be decoded from the start of a connection. Each protocol has its own module and an
+//! entry in [`READERS`].
 //!
-//! What can be read by itself (HTTP, Redis, JSON) is left to [`netsplit_runtime::net::message_text`].
+//! Messages that can be decoded in isolation (HTTP, Redis, JSON) are handled by
+//! [`netsplit_runtime::net::message_text`].
 
 mod cursor;
 mod epmd;
@@ -15,28 +16,30 @@ use std::collections::BTreeMap;
 
 use netsplit_runtime::net::message_log::Message;
 
-/// A reader for a connection, if these bytes are how its protocol begins.
+/// A function that returns a reader if the given bytes are the start of its protocol.
 type RecognizeFn = fn(Side, &[u8]) -> Option<Box<dyn Reader>>;
 
 const READERS: [RecognizeFn; 4] = [erlang::recognize, epmd::recognize, postgres::recognize, nats::recognize];
 
-/// Who sends.
+/// The side of a connection that sent a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Side {
-    /// It opened the connection.
+    /// The side that opened the connection.
     Client,
     Server,
 }
 
-/// Reads both directions of one connection. The bytes are those of the program under test, and may be anything.
+/// Decodes both directions of one connection. The bytes come from the program under test and may be arbitrary.
 trait Reader {
-    /// The length of the message that these bytes begin with, once they tell it. It is never 0.
+    /// Returns the length of the message at the start of `bytes`, or `None` if more bytes are needed to determine it.
+    /// The length is never 0.
     fn message_length(&self, side: Side, bytes: &[u8]) -> Option<usize>;
 
-    /// What a whole message says; empty if it is not worth showing. `None` if it breaks the protocol: nothing more is read then.
+    /// Decodes a complete message into text, which is empty if the message is not worth showing. Returns `None` if the
+    /// message violates the protocol, which stops the decoding of this connection.
     fn decode_message(&mut self, side: Side, message: &[u8]) -> Option<String>;
 
-    /// Whether it can go on with the next packet after one of which only the beginning was kept.
+    /// Returns whether decoding can resume with the next packet after a packet that was recorded only in part.
     fn tolerates_gaps(&self) -> bool {
         false
     }
@@ -44,7 +47,7 @@ trait Reader {
 
 struct Connection {
     reader: Box<dyn Reader>,
-    /// The beginning of the next message of each side.
+    /// For each side, the buffered bytes of an incomplete message.
     pending: [Vec<u8>; 2],
 }
 
@@ -64,20 +67,21 @@ impl Connection {
     }
 }
 
-/// The connections of a run that have a reader, by client, server and the client's port.
+/// The connections that have a protocol reader, keyed by client, server and client port.
 #[derive(Default)]
 pub(super) struct Connections(BTreeMap<(u16, u16, u16), Connection>);
 
 impl Connections {
-    /// The texts of the messages that end in this packet. It has to be given all packets, in the order of their sending.
+    /// Returns the text of each message that ends in this packet. The caller must pass all packets in send order.
     pub(super) fn read(&mut self, packet: &Message, bytes: &[u8]) -> Vec<String> {
         let (side, key) = side_and_key(packet);
-        // A node that was restarted uses its ports again.
+        // Check every packet for the start of a protocol, because a restarted node reuses its ports.
         if let Some(reader) = READERS.iter().find_map(|recognize| recognize(side, bytes)) {
             self.0.insert(key, Connection { reader, pending: Default::default() });
         }
         let Some(connection) = self.0.get_mut(&key) else { return Vec::new() };
-        // After a gap a reader could be wrong without knowing, as about an atom that was replaced in Erlang's cache.
+        // After a gap, a reader could silently produce wrong output. For example, it could miss the replacement of an
+        // atom in Erlang's cache.
         let is_complete = bytes.len() == packet.size_bytes as usize;
         let mut texts =
             if is_complete || connection.reader.tolerates_gaps() { connection.read(side, bytes) } else { None };
@@ -91,13 +95,13 @@ impl Connections {
         texts.unwrap_or_default()
     }
 
-    /// Reads no more of the connection of this packet.
+    /// Stops decoding the connection that `packet` belongs to.
     pub(super) fn stop_decoding(&mut self, packet: &Message) {
         self.0.remove(&side_and_key(packet).1);
     }
 }
 
-/// Who sends a packet, on which connection.
+/// Returns the side that sent `packet` and the key of its connection.
 fn side_and_key(packet: &Message) -> (Side, (u16, u16, u16)) {
     let Message { from, to, port, dialled, .. } = *packet;
     if dialled { (Side::Client, (from, to, port)) } else { (Side::Server, (to, from, port)) }

@@ -1,15 +1,17 @@
-//! The protocol of NATS, with clients and between servers: lines, some of which announce a payload.
+//! Decodes the NATS client and server-to-server protocols. Each message is a line of text, and some lines are followed
+//! by a payload.
 
 use super::cursor::lossy_string;
 use super::{Reader, Side};
 
-/// The last word of their lines is the length of a payload.
+/// The commands that have a payload. The last word of the command line is the payload's length.
 const PAYLOAD_COMMANDS: [&str; 6] = ["PUB", "HPUB", "MSG", "HMSG", "RMSG", "LMSG"];
 
-/// A shorter run of letters in a binary payload is chance.
+/// The minimum length of a string to extract from a binary payload. Shorter runs of printable bytes are likely to be
+/// accidental.
 const MIN_STRING_BYTES: usize = 4;
 
-/// A connection with a longer line is not decoded further.
+/// The maximum length of a line. Decoding of a connection stops at a longer line.
 const MAX_LINE_BYTES: usize = 64 << 10;
 
 pub(super) fn recognize(side: Side, bytes: &[u8]) -> Option<Box<dyn Reader>> {
@@ -20,7 +22,7 @@ struct Nats;
 
 impl Reader for Nats {
     fn message_length(&self, _: Side, bytes: &[u8]) -> Option<usize> {
-        // TLS or compression has begun, which `text` refuses.
+        // TLS or compression has started. Return a one-byte message, which the decoder rejects.
         if !bytes.first()?.is_ascii_graphic() {
             return Some(1);
         }
@@ -36,7 +38,7 @@ impl Reader for Nats {
                 format!("{head} {}", format_payload(&message[line.len() + 2..message.len() - 2])).trim_end().to_owned(),
             );
         }
-        // Their options are long, and may hold a password.
+        // Omit the options of `INFO` and `CONNECT`, because they are long and may contain a password.
         let greeting = ["INFO", "CONNECT"].into_iter().find(|word| line.to_ascii_uppercase().starts_with(word));
         Some(greeting.unwrap_or(line).to_owned())
     }
@@ -46,13 +48,14 @@ fn first_line(bytes: &[u8]) -> Option<&[u8]> {
     memchr::memmem::find(&bytes[..bytes.len().min(MAX_LINE_BYTES)], b"\r\n").map(|end| &bytes[..end])
 }
 
-/// A line without the length of its payload, and that length.
+/// Splits a command line into the text before the payload length and the length itself. Returns `None` if the command
+/// has no payload.
 fn split_payload_length(line: &str) -> Option<(&str, u32)> {
     let (verb, (head, length)) = (line.split(' ').next()?, line.rsplit_once(' ')?);
     PAYLOAD_COMMANDS.iter().any(|command| command.eq_ignore_ascii_case(verb)).then_some((head, length.parse().ok()?))
 }
 
-/// Of a binary payload, such as an entry of Raft's log, the texts in it.
+/// Formats a payload. For a binary payload, such as a Raft log entry, returns the size and the embedded strings.
 fn format_payload(bytes: &[u8]) -> String {
     match std::str::from_utf8(bytes) {
         Ok(text) if text.chars().all(|c| c.is_whitespace() || !c.is_control()) => {

@@ -1,9 +1,9 @@
-//! Version 3 of the protocol of PostgreSQL: statements, their results, and streaming replication.
+//! Decodes version 3 of the PostgreSQL wire protocol: statements, their results, and streaming replication.
 
 use super::cursor::{Cursor, lossy_string};
 use super::{Reader, Side};
 
-/// The length of a value that is NULL.
+/// The length field (-1) that marks a NULL value.
 const NULL_LENGTH: usize = 0xffff_ffff;
 
 pub(super) fn recognize(side: Side, bytes: &[u8]) -> Option<Box<dyn Reader>> {
@@ -14,9 +14,9 @@ pub(super) fn recognize(side: Side, bytes: &[u8]) -> Option<Box<dyn Reader>> {
 
 #[derive(Default)]
 struct Postgres {
-    /// The first message has passed, which alone has no tag.
+    /// Whether the startup message has been read. It is the only message without a tag byte.
     has_started: bool,
-    /// What is copied is the write-ahead log, and not a table.
+    /// Whether `CopyData` messages carry the write-ahead log instead of table data.
     is_replicating: bool,
 }
 
@@ -26,7 +26,8 @@ impl Reader for Postgres {
         Some(tag_bytes + Cursor(bytes.get(tag_bytes..)?).read_uint(4)?)
     }
 
-    // Packets to netsplit's own clients are not kept whole, and the server's greeting is a long one.
+    // Packets sent to netsplit's own clients are recorded only in part, and the server's greeting is long enough to be
+    // truncated.
     fn tolerates_gaps(&self) -> bool {
         true
     }
@@ -91,7 +92,7 @@ fn decode_replication(body: &mut Cursor<'_>) -> Option<String> {
     })
 }
 
-/// A position in the log, as PostgreSQL prints it.
+/// Reads a log sequence number (LSN) and formats it as PostgreSQL does.
 fn read_lsn(body: &mut Cursor<'_>) -> Option<String> {
     Some(format!("{:X}/{:X}", body.read_uint(4)?, body.read_uint(4)?))
 }

@@ -1,4 +1,4 @@
-//! Readers on conversations that are written out here. `tests/extended/beam.rs` has Erlang's on real nodes.
+//! Tests the protocol decoders on handwritten traffic. `tests/extended/beam.rs` tests the Erlang decoder on real nodes.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use netsplit_runtime::net::message_log::{Message, MessageEvent};
@@ -27,6 +27,7 @@ impl Connections {
     }
 }
 
+/// The first message of an Erlang distribution handshake, sent by the node `a@b`.
 const ERLANG_HELLO: &[u8] = b"\0\x12Nflagsxxxborn\0\x03a@b";
 
 fn erlang_connection() -> Connections {
@@ -38,15 +39,17 @@ fn erlang_connection() -> Connections {
     connections
 }
 
+/// Concatenates `parts` and prepends the length as a 4-byte big-endian integer.
 fn length_prefixed(parts: &[&[u8]]) -> Vec<u8> {
     let body = parts.concat();
     [&u32::try_from(body.len()).expect("it is short").to_be_bytes()[..], &body].concat()
 }
 
-/// A header that puts `:pg` into the cache, and one that finds it there.
+/// Two distribution headers. `NEW_ATOM_HEADER` adds `:pg` to the atom cache, and `CACHED_ATOM_HEADER` refers to the
+/// cached atom.
 const NEW_ATOM_HEADER: &[u8] = b"\x83D\x01\x0b\x05\x02pg";
 const CACHED_ATOM_HEADER: &[u8] = b"\x83D\x01\x03\x05";
-/// The control message that sends to the first atom of the header.
+/// A control message that sends to the process named by the first atom of the header.
 const SEND_CONTROL_MESSAGE: &[u8] = b"h\x04a\x06jjR\0";
 
 #[test]
@@ -202,7 +205,7 @@ fn an_overlong_erlang_atom_is_not_cached() {
     assert!(connections.0.is_empty());
 }
 
-/// Generates a damaged message of one of the protocols.
+/// Generates a corrupted message in one of the supported protocols.
 fn corrupted_message() -> impl Strategy<Value = Vec<u8>> {
     let literals: [&[u8]; 7] = [
         b"Q\0\0\0\x0dSELECT 7\0B\0\0\0\x12\0s\0\0\0\0\x01\0\0\0\x017\0\0",
@@ -232,7 +235,8 @@ proptest! {
                 let (mut whole, mut pieces) = (connect(), connect());
                 let expected = whole.read(&packet(side, bytes.len()), &bytes);
                 let texts = [first, second].map(|piece| pieces.read(&packet(side, piece.len()), piece)).concat();
-                // A protocol error discards the texts of its own packet, but not those of earlier packets.
+                // A protocol error discards the text decoded from the current packet, but not the text from earlier
+                // packets.
                 prop_assert!(whole.0.is_empty() && pieces.0.is_empty() || texts == expected, "{texts:?} {expected:?}");
             }
         }

@@ -1,15 +1,15 @@
-//! A table as data, so that every form of the report shows the same rows.
+//! A table with a caption, stored as data so that every report format shows the same rows.
 
 use super::Table;
 
-/// A row; its first cell is its heading.
+/// A table row with its HTML attributes. The first cell is the row's heading.
 #[derive(Default)]
 pub(crate) struct MarkedRow {
-    /// The operation that it tells of, which links can point to.
+    /// The index of the operation that the row describes. Links to the operation point to this row.
     pub(crate) operation: Option<u64>,
-    /// Where its moment stands on the time axis of the figures, if it tells of one.
+    /// The row's position on the time axis of the figures, if the row has a time.
     pub(crate) x: Option<u64>,
-    /// How a page shows it.
+    /// The row's CSS class.
     pub(crate) class: &'static str,
     /// The text of the cells.
     pub cells: Vec<String>,
@@ -27,20 +27,20 @@ pub(crate) struct RowMarks {
 
 /// A table with a caption.
 pub(crate) struct CaptionedTable {
-    /// What it shows.
+    /// The caption, which describes the table's contents.
     pub(crate) caption: String,
     /// The headings and the rows that are shown.
     table: Table,
     /// One entry for each row of `table`.
     marks: Vec<RowMarks>,
-    /// How many more there are.
+    /// The number of omitted rows.
     pub omitted_rows: usize,
-    /// Whether all cells but a row's heading are numbers.
+    /// Whether all cells except the row headings are numbers.
     pub(crate) is_numeric: bool,
 }
 
 impl CaptionedTable {
-    /// A table of numbers.
+    /// Creates an empty table for numeric cells.
     pub(crate) fn new_numeric(caption: impl Into<String>, headings: &[&'static str]) -> CaptionedTable {
         CaptionedTable {
             caption: caption.into(),
@@ -51,12 +51,12 @@ impl CaptionedTable {
         }
     }
 
-    /// A table of words.
+    /// Creates an empty table for text cells.
     pub(crate) fn new_text(caption: impl Into<String>, headings: &[&'static str]) -> CaptionedTable {
         CaptionedTable { is_numeric: false, ..CaptionedTable::new_numeric(caption, headings) }
     }
 
-    /// Adds a row without a name.
+    /// Adds a row without HTML attributes.
     pub(crate) fn add_row(&mut self, cells: impl IntoIterator<Item = String>) {
         self.push(MarkedRow { cells: cells.into_iter().collect(), ..MarkedRow::default() });
     }
@@ -89,7 +89,7 @@ impl CaptionedTable {
         &self.marks
     }
 
-    /// Keeps the first `max_rows` rows, and says so.
+    /// Keeps the first `max_rows` rows and counts the remaining rows as omitted.
     pub(crate) fn truncated(mut self, max_rows: usize) -> CaptionedTable {
         self.omitted_rows += self.marks.len().saturating_sub(max_rows);
         self.table.rows.truncate(max_rows);
@@ -97,7 +97,7 @@ impl CaptionedTable {
         self
     }
 
-    /// The note on what is not shown, if anything is.
+    /// Returns a note about the omitted rows, or `None` if no rows were omitted.
     pub(crate) fn omission_note(&self) -> Option<String> {
         (self.omitted_rows > 0).then(|| {
             format!("Rows omitted: {}. The files in the run directory have the complete data.", self.omitted_rows)

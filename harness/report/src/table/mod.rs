@@ -12,21 +12,21 @@ use netsplit_checker::escape;
 use crate::escaped_for_markdown;
 use sortable::Column;
 
-/// Its name in version 0.1.0.
+/// The name of [`Table`] in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "renamed to `Table`")]
 pub type Sheet = Table;
 
-/// A table whose rows have as many cells as its head.
+/// A table of text. Every row must have one cell per column.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Table {
-    /// The columns.
+    /// The column names.
     pub head: Vec<String>,
-    /// The rows.
+    /// The cells of each row.
     pub rows: Vec<Vec<String>>,
 }
 
 impl Table {
-    /// A sheet without rows.
+    /// Creates an empty table with the given column names.
     pub fn new(head: &[&str]) -> Table {
         Table { head: head.iter().map(|&name| name.to_owned()).collect(), rows: Vec::new() }
     }
@@ -40,7 +40,7 @@ impl Table {
         }
     }
 
-    /// Reads what [`Table::csv`] writes; an `Err` says which line is not of the table.
+    /// Parses the output of [`Table::csv`]. The error identifies the malformed line.
     pub fn from_csv(text: &str) -> Result<Table, csv::Error> {
         let mut reader = csv::Reader::from_reader(text.as_bytes());
         let to_cells = |line: &csv::StringRecord| line.iter().map(str::to_owned).collect();
@@ -49,12 +49,12 @@ impl Table {
         Ok(Table { head, rows })
     }
 
-    /// The rows by the names of their columns.
+    /// Returns the rows, whose cells can be looked up by column name.
     pub fn rows(&self) -> impl Iterator<Item = Row<'_>> {
         self.rows.iter().map(|cells| Row { head: &self.head, cells })
     }
 
-    /// Columns that stand below each other, for a terminal.
+    /// Formats the table with aligned columns for a terminal.
     pub fn to_plain_text(&self) -> String {
         self.aligned_lines(false).iter().flat_map(|line| [line.trim_end(), "\n"]).collect()
     }
@@ -87,7 +87,8 @@ impl Table {
         Table { head: line(&self.head), rows: self.rows.iter().map(line).collect() }
     }
 
-    /// For Markdown. A cell that consists of one link is kept, so its writer must escape the link's text.
+    /// Formats the table as Markdown. A cell that consists of a single link is not escaped, so the caller must escape
+    /// the link's text.
     pub fn markdown(&self) -> String {
         self.map_cells(|text| if is_link(text) { text.to_owned() } else { escaped_for_markdown(text) })
             .raw_markdown(false)
@@ -102,7 +103,8 @@ impl Table {
         format!("{}|{}\n{rows}", line(&self.head), rule.collect::<String>())
     }
 
-    /// As RFC 4180 has it. Control characters are escaped, and an apostrophe keeps a spreadsheet from evaluating a formula.
+    /// Formats the table as CSV (RFC 4180). Control characters are escaped, and a cell that looks like a formula is
+    /// prefixed with an apostrophe so that spreadsheets do not evaluate it.
     pub fn csv(&self) -> String {
         let mut writer = csv::Writer::from_writer(Vec::new());
         for line in std::iter::once(&self.head).chain(&self.rows) {
@@ -122,7 +124,7 @@ fn is_link(cell: &str) -> bool {
     parts.is_some_and(|(text, target)| is_plain(text) && is_plain(target))
 }
 
-/// A row, with the names of its columns.
+/// A table row whose cells can be looked up by column name.
 #[derive(Clone, Copy, Debug)]
 pub struct Row<'s> {
     head: &'s [String],
@@ -130,13 +132,13 @@ pub struct Row<'s> {
 }
 
 impl<'s> Row<'s> {
-    /// The text of a column; empty if there is no such column.
+    /// Returns the cell in the named column, or an empty string if the column does not exist.
     pub fn text(&self, column: &str) -> &'s str {
         let index = self.head.iter().position(|name| name == column);
         index.and_then(|index| self.cells.get(index)).map_or("", String::as_str)
     }
 
-    /// The number of a column, where there is one.
+    /// Parses the cell in the named column as a number. Returns `None` if the cell is missing or not a number.
     pub fn number(&self, column: &str) -> Option<f64> {
         self.text(column).parse().ok()
     }

@@ -1,32 +1,33 @@
-//! Tables that can be sorted: what their columns show, and what they are sorted by.
+//! Column definitions and HTML rendering for sortable tables.
 
 use maud::{Markup, html};
 
-/// A column of a table of `T`s.
+/// A column of a table whose rows have type `T`.
 pub struct Column<T: 'static> {
-    /// The heading.
+    /// The column heading.
     pub name: &'static str,
-    /// What it shows, in a sentence.
+    /// A sentence that describes the column.
     pub about: &'static str,
-    /// The text of its cells.
+    /// Returns the text of the column's cell for a row.
     pub text: fn(&T) -> String,
-    /// What they are sorted by where that is a number; `None` stands last.
+    /// Returns the sort key of a row, if the column is numeric. Rows whose key is `None` sort last.
     pub key: Option<fn(&T) -> Option<f64>>,
 }
 
 impl<T> Column<T> {
-    /// What the script sorts a cell by; a cell without a number stands last.
+    /// Returns the cell's `data-key` attribute, which the page's script sorts by. A cell without a number gets an empty
+    /// key and sorts last.
     fn sort_key_attribute(&self, row: &T) -> Option<String> {
         self.key.map(|key| key(row).map(|key| format!("{key:.6}")).unwrap_or_default())
     }
 }
 
-/// The headings.
+/// Renders the column headings.
 pub fn render_headings<T>(columns: &[Column<T>]) -> Markup {
     html! { @for column in columns { th.words[column.key.is_none()] scope="col" title=(column.about) { (column.name) } } }
 }
 
-/// The cells of a row, the first of which is its heading, and leads to a page if there is one.
+/// Renders the cells of a row. The first cell is the row's heading, and links to `link_url` if it is set.
 pub fn render_cells<T>(columns: &[Column<T>], row: &T, link_url: Option<&str>) -> Markup {
     html! {
         @for (index, column) in columns.iter().enumerate() {
@@ -37,7 +38,7 @@ pub fn render_cells<T>(columns: &[Column<T>], row: &T, link_url: Option<&str>) -
     }
 }
 
-/// What the columns show, for whoever can't hover over a heading.
+/// Renders the column descriptions as a list, for readers who cannot hover over a heading.
 pub fn render_legend<T>(columns: &[Column<T>]) -> Markup {
     html! { dl { @for column in columns { dt { (column.name) } dd { (column.about) } } } }
 }

@@ -1,3 +1,5 @@
+//! Tests that reports explain the cause of each counterexample in the gallery.
+
 use std::path::Path;
 
 use crate::Report;
@@ -10,7 +12,7 @@ use crate::registry::Registry;
 use crate::story::ReportContext;
 use crate::untrusted;
 
-/// A story that needs other faults than its run had tells of something that did not happen.
+/// An explanation that requires faults that the run did not have would describe events that never happened.
 #[test]
 fn every_counterexample_has_a_cause_that_matches_its_faults() {
     let gallery = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/gallery"));

@@ -1,4 +1,4 @@
-//! Finds a failing run for tests of its report.
+//! Finds a failing run to use in report tests.
 
 use std::time::Duration;
 
@@ -8,7 +8,8 @@ use netsplit_core::plan::Config;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
 
-/// The run of the first seed that shows an anomaly.
+/// Returns the run and anomaly signature of the first seed that has an anomaly. Panics if none of the first 20 seeds
+/// has an anomaly.
 pub(crate) fn find_failing_run(system: &str, workload: &str, nemesis: &str) -> (Trial, Signature) {
     let config = Config {
         system: system.into(),

@@ -1,11 +1,12 @@
-//! The figures show what the run holds.
+//! Tests that the figures of a report match the recorded run.
 
 use netsplit_nemesis::{Skew, Target};
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::*;
 
-/// Clients ask n1 at 100 ms and it answers at 120 ms; what they send it at 130 ms is lost.
+/// Returns a log in which a client sends a request to n1 at 100 ms and receives the response at 120 ms. A second
+/// request at 130 ms is lost.
 pub(super) fn log_with_one_lost_message() -> MessageLog {
     let message = |ms: u64, from, to, is_from_client, event, size_bytes| Message {
         time_ns: ms * 1_000_000,
@@ -75,7 +76,7 @@ fn shows_clock_skew_as_a_chart_and_a_table() {
     assert!(sample.report().markdown().contains("| n2 | 0.500 s | 1.200 s | is 40 ms behind | 40 ms behind |"));
 }
 
-/// A run that ends with a read at each of two nodes.
+/// Returns a run that ends with a read at each of two nodes. The reads return `responses`.
 fn run_with_final_reads(responses: [&str; 2]) -> SampleRun {
     let mut events = vec![(100, 1, Kind::Invoke, "write", "x".into()), (120, 1, Kind::Ok, "write", "x".into())];
     for (process, response) in (2..).zip(responses) {

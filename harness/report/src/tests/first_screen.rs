@@ -1,4 +1,4 @@
-//! Tests of the part of a report that is visible before the reader opens anything.
+//! Tests the part of a report that is visible before the reader expands any section.
 
 use std::path::Path;
 
@@ -22,7 +22,7 @@ fn summary_line(report: &Report<'_>, label: &str) -> String {
     line.unwrap_or_else(|| panic!("the summary has no {label} line")).1
 }
 
-/// Counts the visible words before the first fold, including the labels of the timeline.
+/// Counts the visible words before the first collapsed section, including the labels of the timeline.
 fn count_words_above_the_fold(page: &str) -> usize {
     let top = &page[page.find("<body").unwrap()..page.find("<details").unwrap()];
     // The content of an SVG `title` is a tooltip.

@@ -1,4 +1,4 @@
-//! A small run, described in every form.
+//! Tests that render a small sample run in every report format.
 
 mod causes;
 pub(crate) mod failing_run;
@@ -75,7 +75,7 @@ fn history(events: &[(u64, u64, Kind, &str, Value)]) -> History {
     History { events: events.iter().enumerate().map(event).collect() }
 }
 
-/// A write of `url`, an unknown write, and a read that misses the first.
+/// Returns a history with a write of `url`, a write with an unknown outcome, and a read that misses the first write.
 fn stale_read_history(url: &str) -> History {
     history(&[
         (100, 1, Kind::Invoke, "write", Value::from(url)),
@@ -124,7 +124,7 @@ fn results(history: &History, overall: Overall, verdict: Verdict) -> Results {
     }
 }
 
-/// A run to be described.
+/// A run for which a test renders a report.
 struct SampleRun {
     case: Case,
     recording: Recording,
@@ -156,7 +156,7 @@ impl SampleRun {
         self.report().terminal(TerminalOptions { width: 80, is_coloured: false })
     }
 
-    /// In all three forms.
+    /// Renders the report as HTML, Markdown and terminal text.
     fn render_all_formats(&self) -> [String; 3] {
         [self.html(), self.report().markdown(), self.terminal()]
     }
@@ -174,12 +174,12 @@ fn valid_run() -> SampleRun {
     SampleRun::new(history, results)
 }
 
-/// A text without its line breaks.
+/// Replaces each run of whitespace, including line breaks, with a single space.
 fn collapse_whitespace(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// The quoted values of an attribute, wherever it stands in a tag of the page.
+/// Returns every quoted value of the attribute `name` in `page`.
 fn attribute_values<'p>(page: &'p str, name: &str) -> Vec<&'p str> {
     let prefix = format!(" {name}=\"");
     page.split(&prefix).skip(1).map(|rest| &rest[..rest.find('"').unwrap()]).collect()
@@ -268,7 +268,7 @@ fn names_the_fixed_variant_and_the_command_to_run_it() {
     }
 }
 
-/// The same run, during which a disk was lost.
+/// Adds a fault to `sample` that erases the disk of n1.
 fn with_disk_loss(mut sample: SampleRun) -> SampleRun {
     let fault = Fault::Amnesia { hosts: vec!["n1".to_owned().into()] };
     sample.case.plan.nemesis = "amnesia".into();

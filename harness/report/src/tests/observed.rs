@@ -1,4 +1,4 @@
-//! The title and the Observed line of real runs, checked against their histories.
+//! Checks the report title and the Observed line of simulated runs against their histories.
 
 use std::path::Path;
 
@@ -13,7 +13,7 @@ use crate::registry::Registry;
 use crate::story::ReportContext;
 use crate::{Report, counterexample, headline};
 
-/// Counterexamples up to this size must be described completely.
+/// Counterexamples with at most this many operations must be described completely.
 const MAX_FULLY_DESCRIBED_OPERATIONS: usize = 6;
 
 /// Runs `case`, checks its Observed line, and returns the title and that line. Returns `None` if the run is valid.
@@ -49,7 +49,8 @@ fn run_and_check(case: Case) -> Option<(String, String)> {
     Some((title, observed))
 }
 
-/// Returns the operations that `text` mentions, and checks the node of each `#4 at n1`.
+/// Returns the operations that `text` mentions. For each phrase such as `#4 at n1`, asserts that the operation ran on
+/// that node.
 fn mentioned_operations<'a>(context: &ReportContext<'a>, text: &str) -> Vec<Operation<'a>> {
     let pieces = split_references(text);
     let mut operations = Vec::new();

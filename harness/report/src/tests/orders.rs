@@ -1,4 +1,4 @@
-//! What a reader who orders the operations of a contradiction is told.
+//! Tests the report section that lets the reader try each order of the counterexample's operations.
 
 use super::*;
 

@@ -1,11 +1,12 @@
-//! What a report says where an operation took effect whose answer denies it.
+//! Tests the report for an operation that took effect although its response says that it did not.
 
 use netsplit_checker::{Checker, Kind, Value, linearizable};
 
 use super::{SampleRun, collapse_whitespace, history, results};
 use crate::judge::Overall;
 
-/// A compare-and-set that was answered `completion`, and then a read that shows what it was to write.
+/// Returns a run in which a compare-and-set completes with `completion`, and a later read returns the value that it
+/// tried to write.
 fn read_after_cas(completion: (Kind, Value)) -> SampleRun {
     let cas_arguments = Value::list([Value::from("old"), Value::from("new")]);
     let history = history(&[

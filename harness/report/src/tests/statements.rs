@@ -29,7 +29,7 @@ const RUNS: [(&str, &str, &str); 7] = [
 ];
 const SEED_COUNT: u64 = 8;
 
-/// Returns the nodes whose latest reports up to `at` include the value.
+/// Returns the nodes whose most recently reported state at time `at` includes `value`.
 fn nodes_with_value<'r>(context: &'r ReportContext<'_>, value: &str, at: Duration) -> Vec<&'r str> {
     let mut latest: BTreeMap<(&str, &str), Option<&str>> = BTreeMap::new();
     for state in context.states().iter().filter(|state| state.at <= at) {
@@ -106,7 +106,8 @@ fn check_fact(context: &ReportContext<'_>, value: &str, Fact { at, kind }: &Fact
     }
 }
 
-/// Checks that each fault starts when the history says so, and that a host which is described as down sends nothing.
+/// Checks that each fault's start time matches the history, and that a host that is described as down sends no
+/// messages.
 fn check_faults(context: &ReportContext<'_>, checked_kinds: &mut BTreeSet<&str>) {
     let (record, tick) = (&context.recording.record, Duration::from_millis(context.case.tick_ms));
     let nemesis_events: Vec<_> =

@@ -13,7 +13,8 @@ fn summary_line(sample: &SampleRun, label: &str) -> Option<String> {
     sample.report().summary().into_iter().find(|(line_label, _)| *line_label == label).map(|(_, line)| line)
 }
 
-/// Two writes, of which the second starts at `second_write_ms`, and a read at n1 that returns the older value.
+/// Returns a run with two writes and a read at n1 that returns the older value. The second write starts at
+/// `second_write_ms`.
 fn stale_read_after_two_writes(second_write_ms: u64) -> SampleRun {
     let mut events = vec![
         (100, 1, Kind::Invoke, "write", Value::from("old")),

@@ -1,4 +1,4 @@
-//! The report in a terminal.
+//! Tests the terminal format of a report.
 
 use super::invalid_run;
 use crate::TerminalOptions;

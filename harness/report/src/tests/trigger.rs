@@ -1,4 +1,4 @@
-//! A cause is named when it was tried: the sentences of a report against the records of the runs that were made.
+//! Tests that a report names a fault as the trigger only if an experiment confirmed it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -102,7 +102,8 @@ fn reports_a_fix_that_passes_by_rejecting_requests() {
     assert!(text.contains(" is not acknowledged there ("), "{text}");
 }
 
-/// Ordinary runs of systems that leave a rule out: each is made here once more without the cause that is named.
+/// Shrinks failing runs of systems with a known weakness, and then repeats each run without each fault that the report
+/// names as a trigger.
 #[test]
 fn removing_a_reported_trigger_removes_the_anomaly() {
     let runs = [
@@ -150,7 +151,7 @@ fn removing_a_reported_trigger_removes_the_anomaly() {
 #[test]
 fn faults_removed_by_shrinking_do_not_excuse_a_violation() {
     let (Trial { mut case, recording, results }, _) = find_failing_run("redis-stale-cache", "register", "none");
-    // As a search leaves it: drawn for a nemesis, and without any of its faults.
+    // Mimic a shrunk plan, which still names its nemesis but has none of the nemesis's faults.
     case.plan.nemesis = "reordering".into();
     assert!(case.has_unclaimed_faults());
     let text = Report { case: &case, recording: &recording, results: &results, replay: "", frequency: None }.markdown();

@@ -1,14 +1,14 @@
-//! What comes from an untrusted file stays text, and no run is too large to be described.
+//! Tests that reports escape text from untrusted files, and that their size stays bounded for large runs.
 
 use super::*;
 use crate::page::SCRIPTS;
 
-/// A page without the scripts that are its own.
+/// Removes the report's built-in scripts from `page`.
 fn without_scripts(page: &str) -> String {
     SCRIPTS.iter().fold(page.to_owned(), |page, script| page.replacen(&format!("<script>{script}</script>"), "", 1))
 }
 
-/// Urls that would be markup, code or a command where they are not escaped.
+/// URLs that would be interpreted as markup, code or terminal commands if they were not escaped.
 const MALICIOUS_URLS: [&str; 6] = [
     "http://x/\"><script>alert(1)</script></svg></style>|`[a](b)",
     "javascript:alert(1)//\"'><img src=x onerror=alert(1)>",
@@ -43,7 +43,7 @@ fn escapes_values_from_the_history() {
     assert!(invalid_run(MALICIOUS_URLS[0]).html().contains("&lt;script&gt;"), "the url is not shown at all");
 }
 
-/// An untrusted run in which every figure is drawn.
+/// Returns a run whose report has every figure, with `url` as an untrusted value and host name.
 fn run_with_every_figure(url: &str) -> SampleRun {
     let mut sample = invalid_run(url);
     sample.recording.record = figures::log_with_one_lost_message();

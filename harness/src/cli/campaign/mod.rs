@@ -1,4 +1,4 @@
-//! `netsplit campaign`: many runs of everything, on all cores, and what they found.
+//! `netsplit campaign`: executes a batch of runs on all cores and reports the findings.
 
 pub(super) mod outputs;
 mod progress;
@@ -115,7 +115,7 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
     )?);
     let (spec, skipped_scenarios) = Spec::from_options(options, resolve_shard(arguments.shard)?, registry)?;
     super::run::require_server(registry)?;
-    // The commands that it prints run them.
+    // Remember the config file, so that the commands printed by the campaign are allowed to run its programs.
     registry.cluster().inspect(|cluster| cluster.allow_persistently());
     let dir = arguments.out.clone().unwrap_or_else(|| folder::default_dir(&spec));
     let campaign = Campaign { spec, folder: dir, regressions, accepted: known_issues, resume: arguments.resume };
@@ -145,10 +145,10 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
     outputs::report_outcome(&outcome, &campaign.folder, &arguments.telling)
 }
 
-/// The largest campaign that is read, in bytes.
+/// The maximum size of a campaign file.
 const MAX_CAMPAIGN_FILE_BYTES: u64 = 64 << 10;
 
-/// What the flags say, and where they say nothing, the file.
+/// Merges the command-line flags with the campaign file. The flags take precedence.
 fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<CampaignOptions, CliError> {
     let flags = arguments.options.clone();
     let Some(path) = &arguments.file else { return Ok(flags) };
@@ -175,11 +175,13 @@ fn check_names(options: &CampaignOptions, text: &str, registry: &Registry) -> Re
     first_error.map_or(Ok(()), |(error, line)| Err(format!("line {line}: {error}")))
 }
 
-/// The system, if one is named alone: one of well-known programs has a campaign of its own.
+/// Returns the system's name if exactly one system is listed. A built-in server must be the only system in its
+/// campaign.
 fn single_system(systems: &[String]) -> Option<&str> {
     if let [system] = systems { Some(system) } else { None }
 }
 
+/// Returns the shard from `--shard`, or else from the CI environment variables. The default is the whole campaign.
 fn resolve_shard(flag: Option<Shard>) -> Result<Shard, CliError> {
     if let Some(shard) = flag {
         return Ok(shard);

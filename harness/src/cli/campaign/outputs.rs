@@ -1,4 +1,4 @@
-//! What is printed of a campaign: as it happens, and what it came to, in every place where somebody looks.
+//! Reports a campaign's progress and results to the terminal, the GitHub Actions job summary and GitHub issues.
 
 use std::fs;
 use std::io::Write;
@@ -16,7 +16,7 @@ use netsplit_campaign::regressions::RegressionStatus;
 use netsplit_campaign::run::Event;
 use netsplit_campaign::{github, summary};
 
-/// How a campaign is reported beyond its folder and the terminal.
+/// Options for reporting a campaign, in addition to its output directory and the terminal.
 #[derive(Clone, Debug, clap::Args)]
 #[command(next_help_heading = "Results")]
 pub(in crate::cli) struct Outputs {
@@ -36,15 +36,16 @@ pub(in crate::cli) struct Outputs {
     most_issues: usize,
 }
 
-/// The campaign that another is compared with.
+/// An earlier campaign that the current campaign is compared with.
 pub(in crate::cli) struct Baseline {
+    /// The local directory that contains the earlier campaign's results.
     pub(in crate::cli) dir: PathBuf,
-    /// Removed when it is not needed any more.
+    /// Holds a downloaded artifact. The directory is deleted on drop.
     _download_dir: Option<TempDir>,
 }
 
 impl Outputs {
-    /// The campaign that `--since` names, here by now.
+    /// Resolves `--since` to a local directory. If the argument is a URL, downloads the artifact first.
     pub(in crate::cli) fn resolve_baseline(&self) -> Result<Option<Baseline>, CliError> {
         let Some(location) = &self.since else { return Ok(None) };
         let url =
@@ -63,7 +64,7 @@ impl Outputs {
     }
 }
 
-/// Says what happens beside the runs.
+/// Prints a campaign event. Individual runs are not printed here, because the progress bar reports them.
 pub(in crate::cli) fn print_event(event: Event<'_>) {
     match event {
         Event::Begins(0) | Event::Ran(_) => {}
@@ -88,7 +89,7 @@ pub(in crate::cli) fn print_event(event: Event<'_>) {
     }
 }
 
-/// Says what it came to, in every place where somebody looks; its exit code.
+/// Reports the campaign's outcome to the terminal and, where applicable, to GitHub. Returns the exit code.
 pub(in crate::cli) fn report_outcome(outcome: &Outcome, dir: &Path, outputs: &Outputs) -> Result<u8, CliError> {
     output::emit_json("campaign", outcome);
     print_info("");
@@ -190,17 +191,17 @@ fn issue_update_error(error: &std::io::Error) -> CliError {
     CliError::internal(format!("cannot update GitHub issues: {error}; use --dry-run to print them instead"))
 }
 
-/// Shows what a campaign that was stopped has left in its folder where a CI shows what one came to.
+/// Appends the partial summary of an interrupted campaign to the GitHub Actions job summary.
 pub(super) fn publish_partial_summary(dir: &Path) -> Result<(), CliError> {
     fs::read_to_string(dir.join("summary.md")).map_or(Ok(()), |markdown| append_to_job_summary(&markdown))
 }
 
-/// Adds a text to the page of a GitHub job, if this is one.
+/// Appends `text` to the GitHub Actions job summary. Does nothing outside GitHub Actions.
 fn append_to_job_summary(text: &str) -> Result<(), CliError> {
     std::env::var_os("GITHUB_STEP_SUMMARY").map_or(Ok(()), |summary_path| append(Path::new(&summary_path), text))
 }
 
-/// Adds a text to the end of a file.
+/// Appends `text` to a file, creating the file if necessary.
 fn append(path: &Path, text: &str) -> Result<(), CliError> {
     let open_result = fs::OpenOptions::new().append(true).create(true).open(path);
     open_result.and_then(|mut file| file.write_all(text.as_bytes())).map_err(|error| write_error(path, &error))

@@ -1,4 +1,5 @@
-//! How far a campaign is: a bar on a terminal, now and then a line elsewhere, and what is found when it is first seen.
+//! Displays a campaign's progress: a bar on a terminal, or a periodic status line otherwise. Each finding is printed
+//! when it first occurs.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -10,26 +11,27 @@ use crate::report::count;
 use netsplit_campaign::record::{RunOutcome, RunRecord};
 use netsplit_campaign::spec::Spec;
 
-/// Where there is no terminal, a line says how far it is so often.
+/// The interval between status lines when the output is not a terminal.
 const STATUS_INTERVAL: Duration = Duration::from_mins(1);
 
-/// What is known while runs come in.
+/// Tracks and displays the progress of a running campaign.
 pub(super) struct Progress {
     bar: ProgressBar,
     total: Option<u64>,
     budget: Option<Duration>,
     started_at: Instant,
     last_line_at: Instant,
+    /// The number of runs that were already complete when the campaign was resumed.
     resumed_runs: u64,
     completed_runs: u64,
     seen_findings: BTreeSet<String>,
 }
 
 impl Progress {
-    /// Of a campaign of which some runs are done already.
+    /// Creates the progress display for a campaign that has already completed `completed_runs` runs.
     pub(super) fn new(spec: &Spec, completed_runs: u64) -> Progress {
         let budget = spec.budget_seconds.map(Duration::from_secs);
-        // Of a campaign without an end the time goes by, and not the runs.
+        // If the number of runs is unbounded, the bar measures elapsed time instead.
         let length = spec.shard_runs().or(spec.budget_seconds).unwrap_or(0);
         let style = ProgressStyle::with_template("{bar:30} {msg}").expect("the template is well formed");
         let bar = ProgressBar::new(length).with_style(style);
@@ -46,7 +48,7 @@ impl Progress {
         }
     }
 
-    /// Takes a run in.
+    /// Records a finished run and updates the display.
     pub(super) fn record_run(&mut self, record: &RunRecord) {
         self.completed_runs += 1;
         self.print_new_findings(record);
@@ -63,7 +65,7 @@ impl Progress {
         }
     }
 
-    /// `1200 of 5000 runs, 85 runs/s, 2 findings, 44s left`
+    /// Formats the status line, such as `1200 of 5000 runs, 85 runs/s, 2 findings, 44s left`.
     fn status_line(&self, elapsed: Duration) -> String {
         let total_suffix = self.total.map(|total| format!(" of {total}")).unwrap_or_default();
         let elapsed_ms = elapsed.as_millis().max(1);
@@ -83,7 +85,7 @@ impl Progress {
         )
     }
 
-    /// Says what was not seen before.
+    /// Prints each of the run's findings that has not been seen before.
     fn print_new_findings(&mut self, record: &RunRecord) {
         if record.canary && record.ended.failure_kind().is_none() {
             return;
@@ -103,7 +105,7 @@ impl Progress {
     }
 }
 
-/// The bar goes with it.
+/// Clears the progress bar from the terminal.
 impl Drop for Progress {
     fn drop(&mut self) {
         self.bar.finish_and_clear();

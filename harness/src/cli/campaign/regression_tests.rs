@@ -1,4 +1,4 @@
-//! What a project knows: its accepted findings and its kept capsules, where they are, and keeping them anew.
+//! Locates a project's known issues and regression tests, and re-records outdated regression tests.
 
 use std::path::{Path, PathBuf};
 
@@ -8,7 +8,8 @@ use crate::report::count;
 use netsplit_campaign::accepted::{self, KnownIssue};
 use netsplit_campaign::regressions::{self, DEFAULT_DIR, RegressionStatus};
 
-/// The folder of the kept capsules; `None` if none was named, and there is none of the usual name.
+/// Returns the regression test directory, or `None` if no directory was specified and the default directory does not
+/// exist.
 pub(super) fn resolve_dir(explicit_path: Option<&Path>) -> Result<Option<PathBuf>, CliError> {
     match explicit_path {
         Some(dir) if dir.is_dir() => Ok(Some(dir.to_owned())),
@@ -17,14 +18,14 @@ pub(super) fn resolve_dir(explicit_path: Option<&Path>) -> Result<Option<PathBuf
     }
 }
 
-/// The accepted findings; none if no file was named, and there is none of the usual name.
+/// Reads the known issues. Returns an empty list if no file was specified and the default file does not exist.
 pub(in crate::cli) fn read_known_issues(explicit_path: Option<&Path>) -> Result<Vec<KnownIssue>, CliError> {
     let default_path = Path::new(accepted::DEFAULT_FILE);
     let file = explicit_path.or_else(|| default_path.is_file().then_some(default_path));
     Ok(file.map(accepted::read).transpose()?.unwrap_or_default())
 }
 
-/// Renews those whose run is another one and whose bug does not show.
+/// Re-records each regression test that still passes but whose replay no longer matches its recording.
 pub(super) fn renew(dir: Option<&Path>, registry: &Registry, jobs: usize) -> Result<u8, CliError> {
     let Some(dir) = dir else {
         return Err(CliError::usage(format!("directory {DEFAULT_DIR} not found; specify one with --regressions DIR")));

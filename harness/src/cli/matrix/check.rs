@@ -1,5 +1,6 @@
-//! `netsplit matrix --check`: whether the committed comparison is what this program gives, byte for byte. Some of its rows
-//! are measured again, every counterexample is run again, and what is described of them is described again.
+//! `netsplit matrix --check`: verifies that the saved comparison matches this version's output byte for byte.
+//!
+//! The check measures a sample of the rows again, replays every counterexample, and renders the pages again.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -21,7 +22,7 @@ use netsplit_compare::comparison::{Scope, counterexamples, describe, messages, s
 use netsplit_compare::lessons;
 use netsplit_report::table::{Row, Table};
 
-/// What is committed.
+/// The saved comparison files.
 struct SavedResults {
     csv: Table,
     markdown: String,
@@ -29,7 +30,7 @@ struct SavedResults {
     gallery: Table,
 }
 
-/// The exit code is 1 if anything differs.
+/// Verifies the saved results, measuring `sample_size` rows again. Returns exit code 1 if anything differs.
 pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usize) -> Result<u8, CliError> {
     let out = arguments.out_dir();
     let markdown = read_text(out, "matrix.md")?;
@@ -65,7 +66,8 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usi
     Ok(1)
 }
 
-/// Runs every counterexample again and tells it as this program tells it, without looking for another one.
+/// Replays every saved counterexample and regenerates its files and the result pages, without searching for new
+/// counterexamples.
 pub(super) fn regenerate(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let out = arguments.out_dir();
     let gallery = read_table(out, GALLERY_TABLE)?;
@@ -89,7 +91,7 @@ pub(super) fn regenerate(arguments: &Arguments, registry: &Registry) -> Result<u
     Ok(0)
 }
 
-/// Makes the pages from the tables that are there; with the scope that these were made of.
+/// Renders the pages from the saved tables, and returns the scope that produced those tables.
 pub(super) fn render_pages(arguments: &Arguments, registry: &Registry) -> Result<Scope, CliError> {
     let out = arguments.out_dir();
     let markdown = read_text(out, "matrix.md")?;
@@ -99,7 +101,7 @@ pub(super) fn render_pages(arguments: &Arguments, registry: &Registry) -> Result
     Ok(scope)
 }
 
-/// Runs a counterexample again; its files as they are described now.
+/// Replays a counterexample and returns its regenerated files.
 fn regenerate_counterexample(
     row: Row<'_>,
     scope: &Scope,
@@ -115,7 +117,7 @@ fn regenerate_counterexample(
     trial.files_with_frequency(dir, frequency, &command).map_err(CliError::internal)
 }
 
-/// What the smallest clusters send is measured again.
+/// Measures the message counts of the smallest cluster size again, and returns the differences from the saved table.
 fn diff_message_counts(scope: &Scope, out: &Path, jobs: usize) -> Result<Vec<String>, CliError> {
     let saved = super::read_message_counts(out)?;
     if saved.rows.is_empty() {
@@ -128,7 +130,8 @@ fn diff_message_counts(scope: &Scope, out: &Path, jobs: usize) -> Result<Vec<Str
         .collect())
 }
 
-/// The lessons are made again, where there are any: the index says whether there should be.
+/// Regenerates the lessons and returns the differences from the saved files. A missing lessons directory is not
+/// reported here, because the index check detects it.
 fn diff_lessons(out: &Path, registry: &Registry) -> Result<Vec<String>, CliError> {
     let dir = out.join(lessons::LESSONS_DIR);
     if !dir.is_dir() {
@@ -156,14 +159,15 @@ pub(super) fn read_table(out: &Path, name: &str) -> Result<Table, CliError> {
     Table::from_csv(&read_text(out, name)?).map_err(file_error)
 }
 
-/// The places of so many of `total` rows, spread evenly.
+/// Returns up to `sample_size` evenly spaced indexes in `0..all`.
 fn sample_indexes(total: usize, sample_size: usize) -> BTreeSet<usize> {
     let sample_size = sample_size.min(total);
     (0..sample_size).map(|nth| (2 * nth + 1) * total / (2 * sample_size)).collect()
 }
 
 impl SavedResults {
-    /// Whether the rows are those of the systems and nemeses that there are now, and the command is printed.
+    /// Checks that the saved rows match the current systems and nemeses, and that `matrix.md` records `command`.
+    /// Returns the differences.
     fn diff_scope(&self, scope: &Scope, command: &str) -> Vec<String> {
         let mut current: Vec<(String, String)> =
             scope.cells().into_iter().map(|cell| (cell.system, cell.nemesis)).collect();
@@ -179,14 +183,14 @@ impl SavedResults {
         if differences.is_empty() && current != saved {
             differences.push("matrix.csv: the rows are in the wrong order".to_owned());
         }
-        // Version 0.2.0 wrote the old name of the flag.
+        // Files written by version 0.2.0 use the flag's old name, `--cluster`.
         if !self.markdown.replace(" --cluster ", " --config ").contains(&format!("`{command}`")) {
             differences.push(format!("matrix.md: not generated by `{command}`"));
         }
         differences
     }
 
-    /// Measures some rows again.
+    /// Measures a sample of the rows again and returns the differences.
     fn diff_sampled_rows(&self, scope: &Scope, sample_size: usize, jobs: usize) -> Result<Vec<String>, CliError> {
         let indexes = sample_indexes(self.csv.rows.len(), sample_size);
         let pairs: Vec<(&str, &str)> = self.csv.rows().map(|row| (row.text("system"), row.text("nemesis"))).collect();
@@ -226,7 +230,8 @@ impl SavedResults {
         Ok(differences)
     }
 
-    /// Whether what is said of the rows and counterexamples as a whole is what they say, and every link has a target.
+    /// Checks that the summary pages match the saved tables, and that every linked counterexample exists. Returns the
+    /// differences.
     fn diff_pages(&self, out: &Path, registry: &Registry) -> Result<Vec<String>, CliError> {
         let mut differences = Vec::new();
         let linked_examples: BTreeSet<&str> = self.csv.rows().map(|row| row.text("counterexample")).collect();

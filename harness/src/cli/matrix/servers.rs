@@ -1,4 +1,4 @@
-//! `netsplit matrix --servers`: what was published of well-known servers, and what shows of it here.
+//! `netsplit matrix --servers`: tries to reproduce published findings in the built-in servers.
 
 use std::path::Path;
 
@@ -13,10 +13,10 @@ use netsplit_compare::servers::describe::{self, PAGE_FILE, TABLE_FILE};
 use netsplit_compare::servers::{self, Budget, ServerResult};
 use netsplit_report::table::Table;
 
-/// The most seeds of one setting, if nobody says it.
+/// The default maximum number of seeds for each server configuration.
 const DEFAULT_MAX_SEEDS: u64 = 50;
 
-/// One server after another, and its row is written as soon as it is known.
+/// Tests the servers one at a time, and saves each server's row as soon as that server finishes.
 pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let (out, selected_servers) = (arguments.out_dir(), select_servers(&arguments.only)?);
     let budget = Budget {
@@ -56,12 +56,12 @@ pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     Ok(0)
 }
 
-/// The table that is there; one without rows if there is none.
+/// Reads the saved server results. Returns an empty table if there are none.
 pub(super) fn read_saved_table(out: &Path) -> Result<Table, CliError> {
     if out.join(TABLE_FILE).is_file() { check::read_table(out, TABLE_FILE) } else { Ok(Table::default()) }
 }
 
-/// What was found goes where other runs do.
+/// Writes the failing runs and the shrunk run to the `runs` directory under `out`.
 fn write_runs(result: &ServerResult, out: &Path) -> Result<(), CliError> {
     let safer_config_failures = result.holds.iter().flat_map(|(_, runs)| &runs.first);
     let full_runs = result.runs.first.iter().chain(safer_config_failures).map(|(trial, _)| (trial, ""));
@@ -74,7 +74,7 @@ fn write_runs(result: &ServerResult, out: &Path) -> Result<(), CliError> {
     Ok(())
 }
 
-/// The servers of these names; all, if none is named.
+/// Returns the servers with the given names, or all servers with a published finding if `names` is empty.
 fn select_servers(names: &[String]) -> Result<Vec<&'static BuiltInServer>, CliError> {
     if let Some(unknown_name) = names.iter().find(|name| !servers::servers().any(|server| server.name == name.as_str()))
     {

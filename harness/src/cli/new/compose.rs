@@ -1,4 +1,5 @@
-//! `netsplit new --compose`: a cluster's file from a compose file as far as that goes, and what is left to do.
+//! `netsplit new --compose`: converts a Docker Compose file to a config file, and lists the steps that remain to be
+//! done by hand.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -72,16 +73,17 @@ fn check_limits(services: &[Service<'_>]) -> Result<(), String> {
     Ok(())
 }
 
-/// Services as nodes.
+/// The assignment of Compose services to cluster nodes.
 struct NodeLayout<'c> {
-    /// That of n1, n2, …; at least one.
+    /// The service of each node that receives client requests (n1, n2 and so on). Never empty.
     main_nodes: Vec<Service<'c>>,
-    /// The others, by the names of their tables.
+    /// The remaining services, keyed by the name of their `[services.NAME]` table.
     other_services: BTreeMap<String, Service<'c>>,
 }
 
 impl<'c> NodeLayout<'c> {
-    /// Clients ask what has a port, is the team's own, and has the most nodes, in this order.
+    /// Assigns services to nodes. To choose the service that receives client requests, prefers a service that has a
+    /// port, then one that is built from source, and then the one with the most nodes.
     fn from_services(services: &[Service<'c>]) -> Option<NodeLayout<'c>> {
         let nodes_like = |target: Service<'c>| {
             services
@@ -95,7 +97,7 @@ impl<'c> NodeLayout<'c> {
         let main_service = *services.iter().rev().max_by_key(rank)?;
         let mut other_services = BTreeMap::new();
         for service in services.iter().filter(|candidate| !main_service.is_same_program(**candidate)) {
-            // A node's name is letters and its number.
+            // A node name consists of letters followed by the node's number, so keep only the letters.
             let mut name: String =
                 service.name.to_lowercase().chars().filter(char::is_ascii_lowercase).take(16).collect();
             while other_services.contains_key(&name) || ["", "n", "clients", "leader"].contains(&name.as_str()) {
@@ -138,7 +140,7 @@ impl<'c> NodeLayout<'c> {
         lines
     }
 
-    /// The line of its command, and one for each variable.
+    /// Returns the config lines for a service's program: the command, and one line for each environment variable.
     fn program_lines(&self, service: Service<'_>) -> Vec<String> {
         let args = service.command();
         let flags = [""].into_iter().chain(args.iter().map(|arg| if arg.starts_with('-') { arg } else { "" }));
@@ -150,7 +152,11 @@ impl<'c> NodeLayout<'c> {
         [format!("command = {}", Toml::from(command))].into_iter().chain(variables).collect()
     }
 
-    /// `text`, the value of a flag or variable, with addresses for the names of hosts. In `redis://redis` and `a=http://a` one of two is.
+    /// Replaces the host names in `text` with node address placeholders. `text` is the value of the flag or environment
+    /// variable `setting_name`.
+    ///
+    /// A name is replaced only where it is used as a host. In `redis://redis` and `a=http://a`, only the second
+    /// occurrence is replaced.
     fn substitute_hosts(&self, text: &str, setting_name: &str) -> String {
         let literal = Template::<NodeContext>::literal(text);
         let text = literal.as_str();
@@ -179,7 +185,7 @@ impl<'c> NodeLayout<'c> {
         output
     }
 
-    /// The first node of the service that has this name.
+    /// Returns the name of the first node of the service that has this host name.
     fn node_for_host(&self, host: &str) -> Option<String> {
         let has_host = |service: &Service<'_>| service.hosts().any(|name| name == host);
         let other_service_node =
@@ -187,7 +193,7 @@ impl<'c> NodeLayout<'c> {
         self.main_nodes.iter().position(has_host).map(|index| format!("n{}", index + 1)).or_else(other_service_node)
     }
 
-    /// What is left to do, each in one line.
+    /// Returns the manual steps that remain after the conversion, one line each.
     fn manual_steps(&self, services: &[Service<'_>]) -> Vec<String> {
         let mut services_by_note: BTreeMap<String, Vec<&str>> = BTreeMap::new();
         for service in services {

@@ -1,4 +1,4 @@
-//! A service of a compose file: what of it a cluster's file can say.
+//! Extracts the settings that a config file can express from a Docker Compose service.
 
 use std::collections::BTreeMap;
 use std::num::IntErrorKind;
@@ -7,7 +7,8 @@ use serde_json::Value as Json;
 
 use super::yaml::as_list;
 
-/// Keys that are converted, or mean nothing where all nodes share one network and are started again when they end.
+/// Service keys that are either converted, or irrelevant because all nodes share one network and restart when they
+/// exit.
 const HANDLED_KEYS: &[&str] = &[
     "image",
     "build",
@@ -29,7 +30,7 @@ const HANDLED_KEYS: &[&str] = &[
     "depends_on",
 ];
 
-/// A service by its name.
+/// A named service in a Compose file.
 #[derive(Clone, Copy)]
 pub(super) struct Service<'c> {
     pub(super) name: &'c str,
@@ -37,7 +38,7 @@ pub(super) struct Service<'c> {
 }
 
 impl<'c> Service<'c> {
-    /// The names by which others reach it.
+    /// Returns the host names that other services can use to reach this service.
     pub(super) fn hosts(self) -> impl Iterator<Item = &'c str> {
         ["hostname", "container_name"]
             .into_iter()
@@ -45,7 +46,8 @@ impl<'c> Service<'c> {
             .chain([self.name])
     }
 
-    /// Returns the number of replicas: 1 if the key is missing or holds a variable. A number that does not fit saturates.
+    /// Returns the number of replicas, or 1 if the key is missing or contains a variable. The number saturates on
+    /// overflow.
     pub(super) fn replicas(self) -> usize {
         let number = self.definition["deploy"]["replicas"].as_str().or(self.definition["scale"].as_str());
         match number.map(str::parse::<usize>) {
@@ -55,7 +57,8 @@ impl<'c> Service<'c> {
         }
     }
 
-    /// Whether both are nodes of one program; a worker beside a server of the same image has no port.
+    /// Returns `true` if both services are nodes of the same program. A worker that shares an image with a server does
+    /// not match, because the worker has no port.
     pub(super) fn is_same_program(self, other: Service<'_>) -> bool {
         let [stem, other_stem] =
             [self.name, other.name].map(|name| name.trim_end_matches(|c: char| c.is_ascii_digit()));
@@ -67,7 +70,7 @@ impl<'c> Service<'c> {
         [to_args(&self.definition["entrypoint"]), to_args(&self.definition["command"])].concat()
     }
 
-    /// The name of its image, where only that knows the program.
+    /// Guesses the program from the image name. Returns `None` if the service's command already names a program.
     fn guessed_program(self) -> Option<&'c str> {
         let image =
             self.definition["image"].as_str().and_then(|image| image.rsplit('/').next()?.split([':', '@']).next());
@@ -99,7 +102,7 @@ impl<'c> Service<'c> {
         }
     }
 
-    /// The first port within its container.
+    /// Returns the service's first container-side port.
     pub(super) fn port(self) -> Option<u16> {
         as_list(&self.definition["ports"]).iter().chain(as_list(&self.definition["expose"])).find_map(|port| {
             let port = port.as_str().or(port["target"].as_str())?.rsplit(':').next()?;
@@ -107,7 +110,8 @@ impl<'c> Service<'c> {
         })
     }
 
-    /// Its health check as a request: the key, its text, and the port if it names one.
+    /// Converts the service's health check to a request. Returns the request type, the request text and the port, if
+    /// the check specifies one.
     pub(super) fn health_check(self) -> Option<(&'static str, String, Option<u16>)> {
         let check = Some(&self.definition["healthcheck"]).filter(|check| check["disable"] != "true")?;
         to_args(&check["test"]).join(" ").split([' ', '"', '\'', ';']).find_map(|word| match word {
@@ -123,7 +127,7 @@ impl<'c> Service<'c> {
         })
     }
 
-    /// What its owner has to do by hand.
+    /// Returns the manual steps that the user must complete for this service.
     pub(super) fn manual_steps(self) -> Vec<String> {
         let command = self.command();
         let mut steps = vec![match self.guessed_program() {
@@ -155,7 +159,7 @@ impl<'c> Service<'c> {
     }
 }
 
-/// A list, or a text that is split as a shell does it.
+/// Converts a list or a string to command arguments. A string is split using shell rules.
 fn to_args(json: &Json) -> Vec<String> {
     let shell_args = json.as_str().and_then(shlex::split);
     shell_args.unwrap_or_else(|| as_list(json).iter().filter_map(Json::as_str).map(str::to_owned).collect())

@@ -1,4 +1,4 @@
-//! YAML as compose files use it: with merge keys, and variables in its texts.
+//! Parses the YAML of Compose files, including merge keys and variable interpolation.
 
 use std::collections::BTreeMap;
 
@@ -6,12 +6,15 @@ use serde_json::{Map, Value as Json};
 use yaml_rust2::parser::{Event, Parser};
 use yaml_rust2::{Yaml, YamlLoader};
 
-/// Aliases of aliases make billions of values of a few lines.
+/// The maximum size of a document after alias expansion. Nested aliases can expand a few lines into billions of values.
 const MAX_EXPANDED_BYTES: usize = 16 << 20;
 const VALUE_OVERHEAD_BYTES: usize = 64;
 const MAX_DEPTH: usize = 64;
 
-/// The first document, with every scalar as a text. Variables have their defaults: the user's own may be secrets, and stay out of files.
+/// Parses the first YAML document, converting every scalar to a string.
+///
+/// Variables are replaced with their default values. The user's environment is not consulted, because it may contain
+/// secrets that must not be written to a file.
 pub(super) fn read(text: &str) -> Result<Json, String> {
     check_size(text)?;
     let documents = YamlLoader::load_from_str(text).map_err(|error| error.to_string())?;
@@ -28,7 +31,7 @@ struct Extent {
 /// Measures the document from the parser's events, before the loader expands any alias.
 fn check_size(text: &str) -> Result<(), String> {
     let (mut parser, mut anchors, mut total_bytes) = (Parser::new_from_str(text), BTreeMap::new(), 0);
-    // The collections that are not closed yet, each with its anchor and its extent so far.
+    // The stack of unclosed collections, each with its anchor and its extent so far.
     let mut open_collections: Vec<(usize, Extent)> = Vec::new();
     loop {
         let (anchor, extent) = match parser.next_token().map_err(|error| error.to_string())?.0 {
@@ -50,7 +53,8 @@ fn check_size(text: &str) -> Result<(), String> {
             }
             _ => continue,
         };
-        // Anchor 0 means none. The loader keeps a copy of every anchored value.
+        // An anchor ID of 0 means that there is no anchor. The loader keeps a copy of every anchored value, so count
+        // the value again.
         if anchor != 0 {
             anchors.insert(anchor, extent);
             total_bytes += extent.bytes;
@@ -95,7 +99,7 @@ fn to_json(yaml: &Yaml) -> Json {
     }
 }
 
-/// The items of a list; one value is a list of one.
+/// Returns the items of a list. Null is treated as an empty list, and any other value as a list of one item.
 pub(super) fn as_list(json: &Json) -> &[Json] {
     match json {
         Json::Null => &[],
@@ -104,7 +108,8 @@ pub(super) fn as_list(json: &Json) -> &[Json] {
     }
 }
 
-/// `${PORT:-80}` is `80`; a variable without a default stays.
+/// Replaces each variable with its default, so `${PORT:-80}` becomes `80`. A variable without a default is left
+/// unchanged.
 fn expand_defaults(text: &str) -> String {
     let expand_variable = |part: &str| {
         let rest = part.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || c == '_');

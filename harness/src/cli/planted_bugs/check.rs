@@ -1,5 +1,5 @@
-//! `netsplit planted-bugs --check`: whether the table that is there is what this program gives. Each bug is looked for again, seed by
-//! seed, until it shows: by the same anomaly in the same seed as the table says.
+//! `netsplit planted-bugs --check`: verifies that the saved table is up to date. Each bug must first appear with the
+//! same seed and the same anomaly that the table lists.
 
 use std::path::Path;
 
@@ -12,7 +12,7 @@ use netsplit_compare::planted_bugs::bugs::Bug;
 use netsplit_compare::planted_bugs::describe;
 use netsplit_report::table::{Row, Table};
 
-/// The exit code is 1 if anything differs.
+/// Returns exit code 1 if any row is out of date.
 pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let (path, bugs) = (arguments.out_dir().join(CSV_FILE), select_bugs(&arguments.bugs)?);
     let table = read_table(&path)?;
@@ -52,7 +52,7 @@ fn read_table(path: &Path) -> Result<Table, CliError> {
     Table::from_csv(&text).map_err(|error| file_error(&error))
 }
 
-/// What is other than the row says, if anything is.
+/// Searches for the bug again, and describes how the result differs from the row. Returns `None` if they match.
 fn diff_row(row: Row<'_>, bug: &Bug, registry: &Registry) -> Result<Option<String>, SweepError> {
     let Ok(first_seed) = row.text("first_seed").parse::<u64>() else {
         return Ok(Some("the table lists this bug as missed".into()));

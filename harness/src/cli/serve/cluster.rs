@@ -1,7 +1,7 @@
-//! All nodes of a cluster, each a process of its own, and the Redis that they stand on.
+//! Runs each node of a cluster in its own process, along with a Redis server if the system needs one.
 //!
-//! Every child ends when its standard input does, and that is a pipe from here: whatever becomes of this process, nothing
-//! that it started outlives it.
+//! Each child's standard input is a pipe from this process, and the child exits when the pipe closes. No child can
+//! therefore outlive this process.
 
 use std::io;
 use std::net::SocketAddr;
@@ -27,35 +27,35 @@ use crate::serve::redis;
 use crate::serve::requests::example_requests;
 use crate::simulate::redis_server;
 
-/// A child that does not serve after this long never will.
+/// How long to wait for a child to start accepting connections.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long children have to end when they are asked to.
+/// How long to wait for the children to exit before killing them.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What is served, and where its files are.
+/// The configuration and data directory of the cluster being served.
 struct LocalCluster<'a> {
     arguments: &'a Arguments,
     system: &'a System,
     layout: Layout,
     data_dir: PathBuf,
-    /// Removed at the end.
+    /// The temporary data directory, if `--data` was omitted. It is deleted on exit.
     temp_dir: Option<TempDir>,
 }
 
-/// A process that this one started.
+/// A child process: either a node or the guard of the Redis server.
 struct ChildProcess {
     name: Arc<str>,
     child: Child,
-    /// The child lives as long as this is open.
+    /// The child's standard input. Closing it makes the child exit.
     stdin: Option<ChildStdin>,
-    /// Whom a person kills: the child, or what it guards.
+    /// The PID that a user should kill: the child itself, or the program that the child guards.
     pid: u32,
-    /// How a person starts it again.
+    /// The command that restarts this process.
     restart_command: String,
 }
 
-/// Serves until it is asked to stop.
+/// Runs the cluster until a stop signal arrives. `external_redis` is the address from `--redis`, if any.
 pub(super) fn run(arguments: &Arguments, system: &System, external_redis: Option<SocketAddr>) -> Result<u8, CliError> {
     let layout = allocate_ports(arguments)?;
     let temp_dir = match &arguments.data {
@@ -95,7 +95,7 @@ fn allocate_ports(arguments: &Arguments) -> Result<Layout, CliError> {
 }
 
 impl LocalCluster<'_> {
-    /// Starts everything, then tells of whatever ends; returns only if something could not be started.
+    /// Starts all processes, and then reports each process that exits. Returns only if startup fails.
     async fn serve(&mut self, external_redis: Option<SocketAddr>, children: &mut Vec<ChildProcess>) -> CliError {
         match self.start(external_redis, children).await {
             Ok(()) => report_exits(children).await,
@@ -140,7 +140,7 @@ impl LocalCluster<'_> {
         spawn_child(name, &mut command, restart_command)
     }
 
-    /// Starts a private Redis; returns where it is.
+    /// Starts a private Redis server and returns its address.
     async fn start_redis(&self, fsync: Fsync, children: &mut Vec<ChildProcess>) -> Result<SocketAddr, CliError> {
         redis_server::version().map_err(|error| {
             let system = self.system.name;
@@ -156,7 +156,7 @@ impl LocalCluster<'_> {
         command.args([GUARD_COMMAND, "redis-server"]).args(&server_args).stdout(Stdio::piped());
         let args = server_args.iter().map(|arg| arg.to_string_lossy().into_owned());
         let restart_command = describe::shell_command(["redis-server".to_owned()].into_iter().chain(args));
-        // It is ended with the others from here on, whatever happens next.
+        // Register the child immediately, so that it is stopped with the other children even if a later step fails.
         children.push(spawn_child(REDIS.into(), &mut command, restart_command)?);
         let guard = children.last_mut().expect("the child was just pushed");
         let output = guard.child.stdout.take().expect("stdout is piped");
@@ -202,7 +202,7 @@ impl LocalCluster<'_> {
     }
 }
 
-/// A Redis that somebody named must answer; what it lacks is said once.
+/// Checks that an external Redis server responds, and prints a warning if its configuration is insufficient.
 fn check_external_redis(address: SocketAddr, fsync: Fsync) -> Result<SocketAddr, CliError> {
     if let Some(warning) = redis::probe(address, fsync).map_err(CliError::usage)? {
         warn(&format!("redis://{address}: {warning}"));
@@ -210,7 +210,8 @@ fn check_external_redis(address: SocketAddr, fsync: Fsync) -> Result<SocketAddr,
     Ok(address)
 }
 
-/// Starts a child that lives no longer than this process, out of reach of a Ctrl-C that is meant for this one.
+/// Spawns a child that cannot outlive this process. The child gets its own process group, so that it does not receive
+/// the terminal's Ctrl-C.
 fn spawn_child(name: Arc<str>, command: &mut Command, restart_command: String) -> Result<ChildProcess, CliError> {
     #[cfg(unix)]
     command.process_group(0);
@@ -224,7 +225,7 @@ fn start_error(name: &str, error: &io::Error) -> CliError {
     CliError::internal(format!("cannot start {name}: {error}"))
 }
 
-/// Waits until a child serves, or says why it does not.
+/// Polls `is_ready` until the child is ready. Fails if the child exits or the timeout expires.
 async fn wait_until_ready(process: &mut ChildProcess, is_ready: impl AsyncFn() -> bool) -> Result<(), CliError> {
     let poll_loop = async {
         while !is_ready().await {
@@ -239,7 +240,7 @@ async fn wait_until_ready(process: &mut ChildProcess, is_ready: impl AsyncFn() -
     timeout(STARTUP_TIMEOUT, poll_loop).await.unwrap_or_else(|_| Err(timeout_error()))
 }
 
-/// Tells of whatever ends, for ever.
+/// Prints a message whenever a child exits. Never returns.
 async fn report_exits(children: &mut [ChildProcess]) -> CliError {
     let exits = children
         .iter_mut()
@@ -252,7 +253,7 @@ async fn report_exits(children: &mut [ChildProcess]) -> CliError {
     std::future::pending().await
 }
 
-/// Asks all children to end, and waits until they have.
+/// Stops all children by closing their standard input, and kills any that do not exit in time.
 async fn stop_children(mut children: Vec<ChildProcess>) -> Result<(), CliError> {
     for process in &mut children {
         drop(process.stdin.take());

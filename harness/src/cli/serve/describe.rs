@@ -1,4 +1,4 @@
-//! What `netsplit serve` prints of a cluster: how to start a node again.
+//! Builds the restart commands that `netsplit serve` prints.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use netsplit_systems::system::System;
 use crate::serve::layout::Layout;
 use crate::untrusted::shell_quote;
 
-/// The command that starts one node of a cluster again.
+/// Returns the command that restarts a node. The caller appends the node's name.
 pub(super) fn restart_command(system: &System, layout: &Layout, data: &Path, cookie: &str) -> String {
     let program = std::env::args().next().unwrap_or_else(|| "netsplit".into());
     let mut args = vec![program, "serve".into(), system.name.into()];
@@ -24,7 +24,7 @@ pub(super) fn restart_command(system: &System, layout: &Layout, data: &Path, coo
     shell_command(args)
 }
 
-/// Words as a shell takes them.
+/// Joins arguments into a shell command, quoting them as necessary.
 pub(super) fn shell_command(args: impl IntoIterator<Item = String>) -> String {
     args.into_iter().map(|arg| shell_quote(&arg)).collect::<Vec<_>>().join(" ")
 }

@@ -1,14 +1,14 @@
-//! When a process that serves is to end: at Ctrl-C, when it is asked to terminate or its terminal goes away, and, if it was
-//! started by another, with that one.
+//! Detects when a server process should stop: on Ctrl-C, SIGTERM or SIGHUP, or, for a child process, when its parent
+//! exits.
 
 use std::future::{Future, pending};
 use std::io::{self, Read};
 use std::time::Duration;
 
-/// How often one looks whether another process has ended.
+/// The interval for polling the state of a child process.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Ready when the process is asked to stop; with `until_eof` also when standard input ends.
+/// Completes when a stop signal arrives. If `until_eof` is set, also completes when standard input closes.
 pub(super) async fn wait_for_shutdown(until_eof: bool) {
     tokio::select! {
         biased;
@@ -18,7 +18,8 @@ pub(super) async fn wait_for_shutdown(until_eof: bool) {
     }
 }
 
-/// A signal that can't be listened for never comes: the process then ends by it at once.
+/// Waits for a signal. If the handler cannot be installed, this never completes, and the signal terminates the process
+/// directly.
 async fn wait_for_signal(signal: impl Future<Output = io::Result<()>>) {
     if signal.await.is_err() {
         pending::<()>().await;
@@ -44,7 +45,8 @@ async fn wait_for_termination() {
     pending::<()>().await;
 }
 
-/// On a thread of its own: a runtime would wait for the end of a read that never ends.
+/// Completes when standard input closes. The read runs on a dedicated thread, because the runtime would wait for a
+/// blocked read during shutdown.
 async fn wait_for_stdin_eof() {
     let (sender, receiver) = tokio::sync::oneshot::channel::<()>();
     std::thread::spawn(move || {
@@ -53,6 +55,6 @@ async fn wait_for_stdin_eof() {
         while input.read(&mut buffer).is_ok_and(|length| length > 0) {}
         drop(sender);
     });
-    // Dropped unsent: that is the news.
+    // The thread signals end of input by dropping the sender.
     let _dropped = receiver.await;
 }

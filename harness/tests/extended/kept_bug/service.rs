@@ -1,5 +1,5 @@
-//! A small replicated key-value service over HTTP, as somebody's own: with a bug and without, and after each of the changes
-//! that such a service sees in a month.
+//! A small replicated key-value service over HTTP that represents a user's service. It has buggy and fixed versions,
+//! and each version can be combined with a routine code change.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -16,20 +16,20 @@ use netsplit::workloads::over_http;
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 
-/// What is wrong with the service.
+/// The bug that a version of the service has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ServiceBug {
-    /// Nothing any more.
+    /// The service is correct.
     None,
-    /// A read asks the node alone, which may not have heard of the newest write.
+    /// Reads use only the local replica, which may not have the latest write.
     LocalReads,
-    /// A write is answered before a majority has it.
+    /// Writes are acknowledged before they reach a majority.
     EarlyAcks,
-    /// Nobody is served: whatever was wrong can't be seen.
+    /// Every client request fails, so no bug can be observed.
     Unavailable,
 }
 
-/// What changes in the service while its bug is kept.
+/// A routine code change that is made to the service after its regression test was saved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Change {
     Nothing,
@@ -47,7 +47,8 @@ pub(super) enum Change {
 
 use Change::*;
 
-/// The service after each change. A system's process is a plain function, so each has its own.
+/// Builds one `System` for each change. A system's entry point is a function pointer that cannot capture the change, so
+/// each system needs its own function.
 macro_rules! after_each_change {
     ($flaw:expr) => {
         after_each_change!($flaw, Nothing, Header, MoreWork, OtherOrder, Retry, OtherSerialisation, LogLine, RenamedRoute,
@@ -58,7 +59,7 @@ macro_rules! after_each_change {
     };
 }
 
-/// A service, and what was changed in it.
+/// The versions of a service, each paired with the change that was applied. The first version is unmodified.
 pub(super) type ServiceVersions = [(Change, System); 11];
 
 pub(super) static LOCAL_READS: ServiceVersions = after_each_change!(ServiceBug::LocalReads);
@@ -95,7 +96,7 @@ pub(super) static WORKLOAD: Workload = read_write(|net, deadline| {
     })
 });
 
-/// What a node knows of a key.
+/// A replica's versioned value for a key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct Entry {
     version: u64,
@@ -189,14 +190,14 @@ impl Store {
         *current = entry.max(current.clone());
     }
 
-    /// The newest of what a majority has.
+    /// Returns the newest entry for `key` among a majority of the nodes.
     async fn quorum_read(&self, key: &str) -> Result<Entry, StatusCode> {
         let responses = self.call_majority("GET", key, String::new()).await?;
         let peer_entries = responses.iter().filter_map(|response| serde_json::from_slice(response).ok());
         Ok(peer_entries.chain([self.local_entry(key)]).max().unwrap_or_default())
     }
 
-    /// Has a majority take an entry.
+    /// Writes `entry` to a majority of the nodes.
     async fn quorum_write(&self, key: &str, entry: &Entry) -> Result<(), StatusCode> {
         self.merge_entry(key, entry.clone());
         let body = match (self.change, entry.number) {
@@ -206,7 +207,8 @@ impl Store {
         self.call_majority("POST", key, body).await.map(|_| ())
     }
 
-    /// Asks one peer after another until a majority, with this node, has answered.
+    /// Sends the request to one peer at a time until a majority, including this node, has responded. Returns the peers'
+    /// response bodies.
     async fn call_majority(&self, method: &str, key: &str, body: String) -> Result<Vec<Vec<u8>>, StatusCode> {
         let mut peers = self.node.peers.clone();
         if self.change == OtherOrder {

@@ -1,13 +1,13 @@
-//! A server that rarely responds, or that keeps crashing, does not pass.
+//! Tests that a server fails the run or makes it inconclusive if the server rarely responds or keeps crashing.
 
 use super::{Project, run_expecting_exit};
 
-/// A single correct server, with additional config keys.
+/// Creates a project with a single correct server and additional config keys.
 fn single_server(extra_config: &str) -> Project {
     Project::store_server("plain", extra_config, "").replace_in_config("nodes = 2", "nodes = 1")
 }
 
-/// Configures a second program that clients never contact.
+/// Returns the config for a second program that clients never contact.
 fn worker_config(script: &str) -> String {
     format!("also.worker = {{ nodes = 1, command = ['/bin/sh', '-c', '{script}'] }}")
 }

@@ -1,4 +1,4 @@
-//! Clients that are programs: locks and queues on a real Redis.
+//! Tests client programs, using locks and queues on a real Redis server.
 
 use super::{Project, require_package};
 

@@ -1,4 +1,4 @@
-//! `netsplit new --compose`.
+//! Tests `netsplit new --compose`, which converts a Docker Compose file to a config file.
 
 use super::{Project, require_package};
 use crate::program::run_expecting_exit;

@@ -1,9 +1,10 @@
-//! Faults find the leader and the messages of real programs, and last as long as these need.
+//! Tests that faults can target the leader and the messages of real programs, and that fault durations adapt to the
+//! programs' timeouts.
 
 use super::Project;
 use crate::program::run_expecting_exit;
 
-/// Two nodes that send each other a heartbeat every 300 ms, and have a timer of 2.5 s.
+/// Creates a project with two nodes that send each other a heartbeat every 300 ms and have a 2.5 s timer.
 fn heartbeat_project() -> Project {
     let heartbeat_code = "import socket, sys, threading, time
 def beat():
@@ -17,7 +18,7 @@ threading.Timer(2.5, print).start()
         .with_file("store.py", &format!("{heartbeat_code}{}", include_str!("store.py")))
 }
 
-/// Whom a pause of this target hit, as the history has it.
+/// Runs the project with a pause fault aimed at `target`, and returns the paused nodes as recorded in the history.
 fn paused_nodes(project: Project, target: &str) -> String {
     let run = project.with_fault(&format!("at = '2s'\nfor = '800ms'\nmid_sync = true\npause = '{target}'")).run(0);
     run.events("info", "pause").map(|event| event["value"].to_string()).collect()

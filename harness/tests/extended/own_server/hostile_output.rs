@@ -1,4 +1,4 @@
-//! Programs that produce too much output, or text that a terminal or a CI runner would act on.
+//! Tests programs that produce too much output, or text that a terminal or a CI runner would interpret.
 
 use super::Project;
 use crate::program::{run_expecting_exit, run_to_completion};

@@ -1,4 +1,4 @@
-//! The config file decides which host directories nodes see in a special way.
+//! Tests how nodes see the project directory and the host directories that the config file shares with them.
 
 use std::fs;
 

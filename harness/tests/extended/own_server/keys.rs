@@ -1,4 +1,4 @@
-//! The file fits services as they are.
+//! Tests the config keys that adapt netsplit to unmodified services.
 
 use std::process::Command;
 
@@ -32,7 +32,7 @@ fn readiness_probe_can_use_another_port() {
     assert!(output.contains("connect to port 82"), "{output}");
 }
 
-/// Each try takes 400 ms, so that the start is over in the middle of the third.
+/// Each attempt takes 400 ms, so the startup time runs out during the third attempt.
 #[test]
 fn node_that_rejects_the_readiness_probe_is_not_reported_as_unresponsive() {
     let project =

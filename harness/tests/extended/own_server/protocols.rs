@@ -1,4 +1,4 @@
-//! Requests in the protocols of Redis and MySQL, against the real servers.
+//! Tests the Redis and MySQL protocol clients against real servers.
 
 use super::{Project, require_package};
 
@@ -19,7 +19,7 @@ fn clients_follow_moved_to_every_master_of_a_redis_cluster() {
     assert_eq!(run.assert_output_contains("100.0% succeeded").nodes("ok", "add"), ["n1", "n2", "n3"]);
 }
 
-/// The slot of `k2` is on its way from n1 to n2.
+/// Shell commands that start migrating the slot of key `k2` from n1 to n2.
 const START_SLOT_MIGRATION: &str =
     "done && redis-cli -h {n2} cluster setslot 449 importing $(redis-cli -h {n1} cluster myid) &&
     redis-cli -h {n1} cluster setslot 449 migrating $(redis-cli -h {n2} cluster myid) &";

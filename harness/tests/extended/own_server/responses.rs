@@ -1,4 +1,5 @@
-//! Correct servers are not blamed for the style of their responses, and oversized responses are refused.
+//! Tests that unusual but valid response styles do not cause false positives, and that oversized responses are
+//! rejected.
 
 use serde_json::Value as Json;
 

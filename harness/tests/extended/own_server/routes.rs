@@ -1,4 +1,4 @@
-//! Clients find the node that serves them, and the history names that one.
+//! Tests that clients find the node that can serve their requests, and that the history records that node.
 
 use super::{Project, Run};
 

@@ -1,11 +1,12 @@
-//! Runs of real programs shrink to the few faults and operations that do the harm.
+//! Tests that runs of real programs shrink to the few faults and operations that trigger the bug.
 
 use serde_json::Value as Json;
 
 use super::Project;
 use crate::program::run_expecting_exit;
 
-/// What `shrink` says of the latest run. It has all the time it needs, so that a busy machine changes nothing.
+/// Shrinks the latest run and returns the last JSON document of the output. The time budget is large so that machine
+/// load does not affect the result.
 fn shrink_latest(project: &Project, code: i32) -> Json {
     let stdout =
         run_expecting_exit(code, &mut project.netsplit("shrink runs/latest --jobs 1 --budget 1h --format json")).stdout;
@@ -27,7 +28,8 @@ fn run_with_redirected_requests_shrinks_to_its_counterexample() {
     );
 }
 
-/// At its fifth start n2 makes n1 forget all: none of its four crashes can be left out, but one crash of n1 does the same harm.
+/// When n2 starts for the fifth time, it erases the data on n1. None of the four crashes of n2 can be removed, but a
+/// single crash of n1 causes the same failure.
 #[test]
 fn several_required_faults_are_replaced_by_one_fault_at_another_node() {
     let count_starts_code = "import socket, sys
@@ -46,7 +48,7 @@ if sys.argv[1] == 'n2' and starts.tell() == 5:
     assert!(shrink_result["after"]["faults"] == 1, "{shrink_result}");
 }
 
-/// After its first write the server can't start again. The faults that come after the first crash don't matter.
+/// The server cannot restart after its first write, so the faults after the first crash are irrelevant.
 #[test]
 fn recovery_failure_shrinks_to_the_crash_after_which_the_node_stopped_responding() {
     let fail_on_restart_code = "import os\nassert not os.path.exists('ended'), 'its file is torn'\n";
@@ -72,7 +74,8 @@ fn crash_of_all_nodes_shrinks_to_the_node_that_held_the_value() {
     assert!(report.contains(", n1 was down after a crash."), "{report}");
 }
 
-/// The witness is every increment before a read. Keys such as `k0c3` are those on which the late one was tried at other times.
+/// The counterexample consists of every increment before a read. The shrinker uses keys such as `k0c3` to try the
+/// delayed increment at other times.
 #[test]
 fn a_lost_update_shrinks_to_the_write_that_a_pause_delayed() {
     let project = Project::with_lost_update();

@@ -1,4 +1,4 @@
-//! What is wrong with the test is no finding; what a program does by itself is one.
+//! Tests that a faulty test setup is not reported as a finding, while a failure of the program itself is.
 
 use super::{Project, require_package};
 

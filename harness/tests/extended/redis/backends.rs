@@ -1,4 +1,4 @@
-//! Both Redises behind one face, and replies made comparable.
+//! Provides a common interface to the embedded Redis and a real Redis, and normalizes their replies for comparison.
 
 use super::server::{Conn, RedisServer};
 use bytes::{Bytes, BytesMut};
@@ -13,12 +13,12 @@ pub(crate) fn start_server_or_skip() -> RedisServer {
     RedisServer::start_temporary().unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// Something that answers requests with the bytes of a reply.
+/// A Redis implementation that executes a request and returns the encoded reply.
 pub(crate) trait Redis {
     fn execute(&mut self, session: usize, request: &[Bytes]) -> Bytes;
 }
 
-/// The embedded engine, its sessions and its log.
+/// The embedded Redis engine with its sessions and its append-only log.
 #[derive(Default)]
 pub(crate) struct EmbeddedRedis {
     pub(crate) engine: Engine,
@@ -42,7 +42,7 @@ impl Redis for EmbeddedRedis {
     }
 }
 
-/// Connections to a real server, new ones for each case.
+/// One connection per session to a real server. Each test case opens new connections.
 pub(crate) struct RealRedis([Conn; SESSION_COUNT]);
 
 impl RealRedis {
@@ -65,14 +65,15 @@ impl Redis for RealRedis {
     }
 }
 
-/// What both must agree on, whatever the order that their members are stored in.
+/// A reply in a form that does not depend on the order in which the server stores collection members.
 #[derive(Debug, PartialEq)]
 pub(crate) enum NormalizedReply {
     Exact(Bytes),
     Sorted(String),
 }
 
-/// Knows what a session has queued, so that the replies inside an `EXEC` can be sorted too.
+/// Normalizes the replies of one session. It tracks the queued commands so that the replies nested in an `EXEC` reply
+/// can also be sorted.
 #[derive(Default)]
 pub(crate) struct ReplyNormalizer {
     queued_requests: Vec<Vec<Bytes>>,
@@ -95,7 +96,7 @@ impl ReplyNormalizer {
         } else {
             NormalizedReply::Exact(reply.clone())
         };
-        // A refused DISCARD or nested MULTI leaves the queue; a refused EXEC does not.
+        // A rejected DISCARD or a nested MULTI keeps the queue. A rejected EXEC clears it.
         let clears_queue = [&b"multi"[..], b"discard", b"reset"].contains(&name.as_slice());
         if name == b"exec" || (clears_queue && !reply.starts_with(b"-")) {
             self.queued_requests.clear();
@@ -106,7 +107,7 @@ impl ReplyNormalizer {
     fn format_sorted(&self, request: &[Bytes], frame: BytesFrame) -> String {
         let BytesFrame::Array(mut members) = frame else { return format!("{frame:?}") };
         if request[0] == "hello" {
-            // The number of the connection, which is Redis's own affair.
+            // Ignore the connection ID, which is internal to Redis.
             members[7] = BytesFrame::Null;
             return format!("{members:?}");
         }
@@ -128,13 +129,13 @@ impl ReplyNormalizer {
     }
 }
 
-/// Replies that may differ where no client may look.
+/// Returns whether the reply to `request` may differ in ways that clients cannot rely on, such as the order of members.
 fn is_unordered(request: &[Bytes]) -> bool {
     let unordered_commands = ["hgetall", "hkeys", "hvals", "smembers", "keys", "hello"];
     unordered_commands.iter().any(|name| request[0].eq_ignore_ascii_case(name.as_bytes()))
 }
 
-/// Everything that a Redis holds.
+/// Reads every key with each read command, and returns the requests with their normalized replies.
 pub(crate) fn dump(redis: &mut impl Redis) -> Vec<(Vec<Bytes>, NormalizedReply)> {
     let read_commands = ["type", "get", "hgetall", "smembers", "lrange"];
     let queries = KEYS.iter().flat_map(|key| read_commands.map(|name| (name, *key)));

@@ -1,4 +1,4 @@
-//! Every reply of the embedded Redis is the reply of the real one.
+//! Differential tests that check that the embedded Redis and a real Redis return the same replies.
 
 use bytes::Bytes;
 use proptest::test_runner::{Config, TestCaseError, TestRunner};
@@ -7,7 +7,7 @@ use proptest::{prop_assert_eq, test_runner};
 use super::backends::{EmbeddedRedis, RealRedis, Redis, ReplyNormalizer, dump, start_server_or_skip};
 use super::generate::{SESSION_COUNT, Step, steps_strategy};
 
-/// As many cases as `PROPTEST_CASES` says; the failing one is printed, shrunk.
+/// Returns a proptest runner that runs `PROPTEST_CASES` cases. A failing case is shrunk and printed, but not saved.
 pub(crate) fn proptest_runner() -> TestRunner {
     TestRunner::new(Config { failure_persistence: None, ..Config::default() })
 }
@@ -37,7 +37,7 @@ fn matches_real_redis_on_random_commands() {
     result.unwrap_or_else(|failure: test_runner::TestError<_>| panic!("{failure}"));
 }
 
-/// What chance would seldom draw.
+/// Covers sequences that random generation rarely produces.
 #[test]
 fn matches_real_redis_on_handwritten_sequences() {
     let server = start_server_or_skip();
@@ -88,7 +88,7 @@ fn matches_real_redis_on_handwritten_sequences() {
     }
 }
 
-/// A step as `session command argument …`.
+/// Parses a step of the form `session command argument …`.
 fn parse_step(line: &str) -> Step {
     let (session, request) = line.split_once(' ').expect("a session and a command");
     let unescape = |word: &str| Bytes::from(word.replace("\\r", "\r").replace("\\n", "\n").replace("\\s", " "));

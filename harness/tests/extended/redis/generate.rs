@@ -1,26 +1,31 @@
-//! Random command sequences of two sessions over few keys, mistakes included.
+//! Generates random Redis command sequences for two sessions and a few keys, including invalid commands.
 
 use bytes::Bytes;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::select;
 
-/// One request of one session.
+/// A request and the session that sends it.
 #[derive(Clone, Debug)]
 pub(crate) struct Step {
     pub(crate) session: usize,
     pub(crate) request: Vec<Bytes>,
 }
 
-/// How many sessions take part.
+/// The number of sessions in a sequence.
 pub(crate) const SESSION_COUNT: usize = 2;
 
-/// Every key that a sequence can name.
+/// All keys that a generated sequence can use.
 pub(crate) const KEYS: [&str; 6] = ["s", "n", "h", "t", "l", "k"];
 
-/// Shapes of requests. `$s`, `$n`, `$h`, `$t`, `$l` are keys that mostly hold a string, number,
-/// hash, set or list, `$k` is any key, `$f` a field or member, `$v` a value, `$i` an integer or
-/// something like one, `$o` an option of `SET`.
+/// Request templates with these placeholders:
+///
+/// - `$s`, `$n`, `$h`, `$t` and `$l` are keys that usually hold a string, number, hash, set and list, respectively.
+/// - `$k` is any key.
+/// - `$f` is a field or member.
+/// - `$v` is a value.
+/// - `$i` is a valid or malformed integer.
+/// - `$o` is an option of `SET`.
 const REQUEST_TEMPLATES: &[&str] = &[
     "ping",
     "ping $v",
@@ -108,7 +113,8 @@ const REQUEST_TEMPLATES: &[&str] = &[
     "reset",
 ];
 
-/// Drawn more often: a transaction needs several of them in order.
+/// Transaction commands. These are generated more often, because a transaction needs several of them in the right
+/// order.
 const TRANSACTION_TEMPLATES: &[&str] =
     &["multi", "multi", "exec", "exec", "exec", "discard", "watch $k", "watch $s $n", "unwatch"];
 
@@ -136,7 +142,7 @@ const INTEGERS: &[&str] = &[
 ];
 const SET_OPTIONS: &[&str] = &["nx", "XX", "get", "GET", "keepttl", "bad"];
 
-/// A sequence of up to `max_len` steps.
+/// Returns a strategy for nonempty sequences of fewer than `max_len` steps.
 pub(crate) fn steps_strategy(max_len: usize) -> impl Strategy<Value = Vec<Step>> {
     vec(step_strategy(), 1..max_len)
 }
@@ -144,7 +150,8 @@ pub(crate) fn steps_strategy(max_len: usize) -> impl Strategy<Value = Vec<Step>>
 fn step_strategy() -> impl Strategy<Value = Step> {
     let template = prop_oneof![4 => select(REQUEST_TEMPLATES), 1 => select(TRANSACTION_TEMPLATES)];
     let request = template.prop_flat_map(|template| template.split(' ').map(word_strategy).collect::<Vec<_>>());
-    // Mostly as drawn; at times an argument is missing, one too many, or the name is in capitals.
+    // Most requests are left unchanged. Occasionally, remove an argument, add an extra argument, or uppercase the
+    // command name.
     (0..SESSION_COUNT, request, 0..40_u8).prop_map(|(session, mut request, mutation)| {
         match mutation {
             0 if request.len() > 1 => drop(request.pop()),

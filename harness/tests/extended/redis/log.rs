@@ -1,4 +1,4 @@
-//! The append-only log: whatever is left of it brings back a state that there was.
+//! Tests the append-only log. Replaying any prefix of the log must restore a state that once existed.
 
 use netsplit_systems::redis::{Engine, aof};
 use proptest::prop_assert_eq;
@@ -8,7 +8,7 @@ use super::backends::{EmbeddedRedis, RealRedis, Redis, dump, start_server_or_ski
 use super::differential::proptest_runner;
 use super::generate::{Step, steps_strategy};
 
-/// The log of a sequence, and the state at each length that it had between two commands.
+/// Executes `steps` and returns the log, along with the log length and the engine state at each command boundary.
 fn execute_steps(steps: &[Step]) -> (Vec<u8>, Vec<(usize, Engine)>) {
     let mut embedded = EmbeddedRedis::default();
     let mut states = vec![(0, Engine::default())];
@@ -39,7 +39,7 @@ fn real_and_embedded_redis_recover_the_same_state_from_a_truncated_log() {
     let mut server = start_server_or_skip();
     let mut runner = proptest_runner();
     let cases = (steps_strategy(60), 0..=1000_usize);
-    // Not as many as elsewhere: each restarts a process.
+    // Run only a few cases, because each case restarts a process.
     for _ in 0..40 {
         let (steps, permille) = cases.new_tree(&mut runner).unwrap().current();
         let (log, _) = execute_steps(&steps);
@@ -49,7 +49,7 @@ fn real_and_embedded_redis_recover_the_same_state_from_a_truncated_log() {
         server.restart().unwrap();
         let replay = aof::replay(truncated_log).unwrap();
         let valid_len = replay.kept_bytes;
-        // Cut inside a transaction, Redis 7.0 leaves its open `MULTI` in the file.
+        // If the log is truncated inside a transaction, Redis 7.0 leaves the open `MULTI` in the file.
         if !truncated_log[valid_len..].starts_with(b"*1\r\n$5\r\nMULTI\r\n") {
             assert_eq!(server.aof_len().unwrap(), valid_len as u64, "{steps:?}");
         }
@@ -67,7 +67,7 @@ fn loads_the_log_that_a_real_redis_wrote() {
         for Step { session, request } in &steps {
             real.execute(*session, request);
         }
-        // A transaction that is still open would swallow the reads.
+        // Use new connections, because a transaction that is still open would queue the reads.
         let mut real = RealRedis::connect(&server);
         let appended_log = server.read_aof().unwrap().split_off(initial_len);
         let replay = aof::replay(&appended_log).expect("Redis writes good logs");

@@ -1,4 +1,4 @@
-//! Places in the code of programs at which the first thread that comes by stops.
+//! One-shot software breakpoints. Each breakpoint stops the first thread that reaches it and is then removed.
 
 use std::collections::BTreeMap;
 
@@ -16,21 +16,22 @@ use crate::engine::tasks::{ProcessId, ThreadId};
 use crate::engine::turn::ignore_esrch;
 use crate::error::Error;
 
-/// What stands at each place otherwise.
+/// Maps each breakpoint's process and address to the original code byte.
 pub(crate) type Breakpoints = BTreeMap<(ProcessId, u64), u8>;
 
 impl Engine {
-    /// Sets one where a function seems to begin or to go on after a call, if the code agrees.
+    /// Sets a breakpoint at `address` if the preceding code suggests that it is a function entry or a return address.
     pub(crate) fn try_set_breakpoint(&mut self, process: ProcessId, tid: Pid, address: u64) -> Result<(), Error> {
         let (owner, start) = (self.tasks.memory_owner(process), address.saturating_sub(LOOKBEHIND_BYTES as u64));
         let Ok(mut code) = Memory(tid).read::<LOOKBEHIND_BYTES>(start) else { return Ok(()) };
+        // Decode the original bytes, not the breakpoints that have replaced them.
         for (&(_, breakpoint_address), &original_byte) in self.breakpoints.range((owner, start)..(owner, address)) {
             code[(breakpoint_address - start) as usize] = original_byte;
         }
         if ends_with_call_or_function(&code) { self.set_breakpoint(process, tid, address) } else { Ok(()) }
     }
 
-    /// An instruction has to begin there.
+    /// Sets a breakpoint at `address`, which must be the start of an instruction.
     pub(crate) fn set_breakpoint(&mut self, process: ProcessId, tid: Pid, address: u64) -> Result<(), Error> {
         let process = self.tasks.memory_owner(process);
         if self.breakpoints.contains_key(&(process, address)) {
@@ -39,21 +40,22 @@ impl Engine {
         let Ok([original_byte]) = Memory(tid).read::<1>(address) else { return Ok(()) };
         match poke(tid, address, &[BREAKPOINT]) {
             Ok(()) => drop(self.breakpoints.insert((process, address), original_byte)),
-            // The code can't be written, and the thread does not stop there.
+            // The code is not writable, so skip this breakpoint.
             Err(Errno::EIO | Errno::EFAULT | Errno::ESRCH) => {}
             Err(error) => return Err(Error::system("setting a breakpoint")(error)),
         }
         Ok(())
     }
 
-    /// Whether one has trapped the thread. A single step may also end right behind one, by a jump.
+    /// Returns whether the thread was trapped by a breakpoint. The address alone is not enough, because single-stepping
+    /// a jump can also stop just after a breakpoint.
     pub(crate) fn is_after_breakpoint(&self, id: ThreadId, registers: &Registers) -> bool {
         let (process, tid) = (self.tasks.threads[&id].process, self.tasks.threads[&id].tid);
         self.breakpoints.contains_key(&(self.tasks.memory_owner(process), registers.rip.wrapping_sub(1)))
             && ptrace::getsiginfo(tid).is_ok_and(|signal| signal.si_code == libc::SI_KERNEL)
     }
 
-    /// If the thread has come to a breakpoint, that is gone, and the thread stands where it was.
+    /// If the thread has hit a breakpoint, removes the breakpoint, rewinds `rip` to its address and returns `true`.
     pub(crate) fn handle_breakpoint_hit(&mut self, id: ThreadId, registers: &Registers) -> Result<bool, Error> {
         let (process, tid) = (self.tasks.threads[&id].process, self.tasks.threads[&id].tid);
         if !self.is_after_breakpoint(id, registers) {
@@ -67,17 +69,18 @@ impl Engine {
         Ok(true)
     }
 
-    /// Before a process has a copy of its memory or another program, and when no thread is to stop any more.
+    /// Removes the breakpoints of all matching processes. This is called before a fork or exec, and when breakpoints
+    /// are no longer needed.
     pub(crate) fn remove_breakpoints(&mut self, matches_process: impl Fn(ProcessId) -> bool) -> Result<(), Error> {
         let keys_to_remove: Vec<(ProcessId, u64)> =
             self.breakpoints.keys().copied().filter(|&(process, _)| matches_process(process)).collect();
         for key in keys_to_remove {
             let Some(original_byte) = self.breakpoints.remove(&key) else { continue };
-            // Any thread of the process will do, and all stand.
+            // All threads are stopped and share memory, so any thread of the process can be used.
             let thread = self.tasks.threads.values().find(|thread| thread.process == key.0);
             let Some(tid) = thread.map(|thread| thread.tid) else { continue };
             match poke(tid, key.1, &[original_byte]) {
-                // The code is gone, or the process is.
+                // These errors mean that the code was unmapped or the process has exited.
                 Ok(()) | Err(Errno::EIO | Errno::EFAULT | Errno::ESRCH) => {}
                 Err(error) => return Err(Error::system("removing a breakpoint")(error)),
             }

@@ -1,4 +1,5 @@
-//! What happens to each system call of a program: the kernel does it, the engine answers it, or the run ends with its name.
+//! System call dispatch. Each call is passed to the kernel, emulated by the engine, or rejected with an error that ends
+//! the run.
 
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use crate::engine::tasks::{ExitAction, ProcessId, ThreadId, Wait};
 use crate::error::Error;
 use crate::program::NodeId;
 
-/// A system call at whose entry a thread stands.
+/// A system call that a thread is stopped at the entry of.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Call {
     pub(crate) thread: ThreadId,
@@ -31,17 +32,17 @@ impl Call {
         Memory(self.tid)
     }
 
-    /// An argument that is a descriptor, or another number of 32 bits with a sign.
+    /// Returns the argument at the given index as a signed 32-bit integer, such as a file descriptor.
     pub(crate) fn int_arg(&self, index: usize) -> i32 {
         self.args[index] as i32
     }
 
-    /// The same call with other arguments.
+    /// Returns registers for the same system call with modified arguments.
     pub(crate) fn with_args(&self, change: impl FnOnce(&mut [u64; 6])) -> Registers {
         self.replace_with(self.number, change)
     }
 
-    /// Another call in its place.
+    /// Returns registers that replace this call with the system call `number` and modified arguments.
     pub(crate) fn replace_with(&self, number: S, change: impl FnOnce(&mut [u64; 6])) -> Registers {
         let mut args = self.args;
         change(&mut args);
@@ -49,27 +50,27 @@ impl Call {
     }
 }
 
-/// What becomes of a system call.
+/// A handler's decision on how to complete a system call.
 #[derive(Debug)]
 pub(crate) enum Action {
-    /// The kernel does it.
+    /// The kernel executes the call unchanged.
     Kernel,
-    /// The kernel does it, or what these registers say, and the engine sees to the result.
+    /// The kernel executes the call in these registers, and the engine post-processes the result.
     KernelThen(Registers, ExitAction),
-    /// It answers this.
+    /// The engine emulates the call and returns this value.
     Return(i64),
-    /// The same, and others may run first.
+    /// The engine emulates the call and lets other threads run first.
     Yield,
-    /// The thread waits, until the deadline at most.
+    /// The thread blocks until it is woken or the optional deadline passes.
     Wait(Wait, Option<Duration>),
 }
 
-/// Why a handler has no action.
+/// An error returned by a system call handler.
 #[derive(Debug)]
 pub(crate) enum CallError {
-    /// The program gets this error.
+    /// The system call fails with this error number.
     Errno(Errno),
-    /// The run ends.
+    /// The run ends with this error.
     Fatal(Error),
 }
 
@@ -86,7 +87,7 @@ impl From<Error> for CallError {
 }
 
 impl Engine {
-    /// What becomes of this call, by the table in [`crate::engine::routes`].
+    /// Dispatches the call to its handler in [`crate::engine::routes`].
     pub(crate) fn dispatch_call(&mut self, call: &Call) -> Result<Action, CallError> {
         match self.routes.get(call.number.id() as usize).copied().flatten() {
             Some(handler) => handler(self, call),
@@ -94,13 +95,14 @@ impl Engine {
         }
     }
 
-    /// The run ends with the name of what the program did.
+    /// Returns an error that ends the run because the program performed the named nondeterministic operation.
     pub(crate) fn nondeterminism_error(&self, call: &Call, operation: &str) -> CallError {
         let (node, program) = self.node_and_program_names(call.process);
         CallError::Fatal(Error::NotRepeatable { node, program, call: operation.to_owned() })
     }
 
-    /// What becomes of a call that is in no list. Libraries have another way for new ones, which old kernels lack too.
+    /// Handles a call that has no route. Recent calls fail with `ENOSYS`, because libraries have fallbacks for older
+    /// kernels. Any other call ends the run.
     fn handle_unknown(&self, call: &Call) -> CallError {
         const FIRST_RECENT_SYSCALL: i32 = 424;
         if call.number.id() >= FIRST_RECENT_SYSCALL {
@@ -109,12 +111,12 @@ impl Engine {
         self.nondeterminism_error(call, call.number.name())
     }
 
-    /// What needs nothing but the machine.
+    /// Handles miscellaneous calls that depend only on the state of the simulated machine.
     pub(crate) fn handle_machine(&mut self, call: &Call) -> Result<Action, CallError> {
         match call.number {
             S::getrandom => self.handle_getrandom(call),
             S::sysinfo => self.handle_sysinfo(call),
-            // They leave their mutexes behind.
+            // Exiting threads abandon the mutexes that they hold.
             S::exit => {
                 self.release_robust_mutexes(call.thread);
                 Ok(Action::Kernel)
@@ -129,7 +131,7 @@ impl Engine {
                 }
                 Ok(Action::Return(0))
             }
-            // What containers and old kernels refuse too, so that every program has another way.
+            // Containers and old kernels also reject these calls, so programs have fallbacks.
             _ => Err(Errno::ENOSYS.into()),
         }
     }
@@ -141,7 +143,7 @@ impl Engine {
         Ok(Action::Return(count as i64))
     }
 
-    /// The same machine for everyone: 8 GiB, half of them free.
+    /// Emulates `sysinfo`. Every node reports 8 GiB of memory, half of it free.
     fn handle_sysinfo(&mut self, call: &Call) -> Result<Action, CallError> {
         let uptime = self.node(call).clock.read(libc::CLOCK_BOOTTIME).as_secs();
         let mut words = [0; 14];
@@ -151,18 +153,18 @@ impl Engine {
     }
 }
 
-/// Calls that the kernel does, and of which the engine only has to know.
+/// Passes a call to the kernel unchanged. This is for calls that the engine only needs to observe.
 #[expect(clippy::unnecessary_wraps, reason = "every system call handler returns a Result")]
 pub(crate) fn pass_through(_: &mut Engine, _: &Call) -> Result<Action, CallError> {
     Ok(Action::Kernel)
 }
 
-/// Calls of the administrator, and into other processes.
+/// Fails a call with `EPERM`. This is for privileged calls and calls that access other processes.
 pub(crate) fn fail_with_eperm(_: &mut Engine, _: &Call) -> Result<Action, CallError> {
     Err(Errno::EPERM.into())
 }
 
-/// Calls that kernels can be built without.
+/// Fails a call with `ENOSYS`. This is for calls that are optional in kernel builds.
 pub(crate) fn fail_with_enosys(_: &mut Engine, _: &Call) -> Result<Action, CallError> {
     Err(Errno::ENOSYS.into())
 }

@@ -1,4 +1,4 @@
-//! Waits for children that end, stop or go on: `wait4` and `waitid`.
+//! Implements `wait4` and `waitid`, which wait for a child to exit, stop or continue.
 
 use nix::errno::Errno;
 use nix::libc;
@@ -12,7 +12,7 @@ use crate::engine::signals::ChildStateChange;
 use crate::engine::tasks::{ExitAction, ProcessId, ResumeAction, Thread, ThreadId, Wait};
 use crate::engine::time::encode_rusage;
 
-/// What a thread waits for.
+/// The children and state changes that a wait call selects.
 #[derive(Clone, Copy, Debug)]
 struct WaitRequest {
     target: WaitTarget,
@@ -37,14 +37,14 @@ impl WaitRequest {
 }
 
 impl Engine {
-    /// The thread waits here until there is something to tell of a child that it means.
+    /// Handles `wait4` and `waitid`. Unless `WNOHANG` is set, the thread blocks until a matching child changes state.
     pub(crate) fn handle_wait(&mut self, call: &Call) -> Result<Action, CallError> {
         let request = self.parse_wait_request(call)?;
         let parent = &self.tasks.processes[&call.process];
         let mut zombies =
             parent.zombie_children.iter().filter(|(child_pid, child)| request.matches(**child_pid, child.group));
         if let Some((&child_pid, child)) = zombies.next().filter(|_| request.options & libc::WEXITED != 0) {
-            // The kernel could take another child than the one that was found.
+            // Wait for this exact PID, because the kernel could otherwise pick a different child.
             let host_pid = child.pid.as_raw() as u64;
             self.thread(call.thread).reaping_pid = child_pid;
             let registers = call.with_args(|args| match call.number {
@@ -96,7 +96,7 @@ impl Engine {
         Ok(WaitRequest { target, options })
     }
 
-    /// A child was stopped or goes on.
+    /// Reports to the caller that a child has stopped or continued.
     fn report_child_state_change(
         &mut self,
         call: &Call,
@@ -123,7 +123,7 @@ impl Engine {
         Ok(Action::Return(i64::from(child_pid)))
     }
 
-    /// Those of a process that wait for its children look again.
+    /// Wakes the threads of `parent` that are blocked waiting for a child, so that they retry the call.
     pub(crate) fn wake_waiting_parent(&mut self, parent: ProcessId) {
         let is_waiting = |thread: &Thread| thread.process == parent && matches!(thread.wait, Some(Wait::Child));
         let waiters: Vec<ThreadId> =
@@ -134,7 +134,8 @@ impl Engine {
     }
 }
 
-/// The kernel reported a child that has ended: the program gets the number that it knows.
+/// Finishes a wait call after the kernel has reported an exited child. Replaces the host's PID, UID and resource usage
+/// with virtual values.
 fn finish_wait(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if result < 0 {
         return Ok(result);

@@ -1,21 +1,20 @@
-//! A node's clock: it stands while its programs run, and moves when the engine's time does.
+//! A node's virtual clock. Apart from a small cost per read, it advances only when the engine's time does.
 //!
-//! Programs read it without a system call, from a page that all processes of the node share with the engine:
+//! Programs read the clock without a system call, from a page that all processes on the node share with the engine:
 //!
-//! | word | holds |
+//! | Word | Contents |
 //! |---|---|
-//! | 0 | the time since the start, in nanoseconds |
-//! | 1 | how often the clock was read: 32 reads take a microsecond, so that a loop that waits for a time to come ends |
-//! | 2 | how many [direct calls](super::direct) are left |
-//! | 3 | the descriptor that one of them has closed |
-//! | 4 | how many may look for input in vain; in the upper half, whether those stop all the same |
-//! | 5 | the numbers of the thread that runs and of its process |
-//! | 8 to 19 | what each clock adds to the time, by its number |
-//! | from 32 on | room for [`Clock::write_scratch`] |
+//! | 0 | The time since the start of the run, in nanoseconds |
+//! | 1 | The number of clock reads. 32 reads add a microsecond, so that busy-waiting on the clock terminates. |
+//! | 2 | The number of remaining [direct calls](super::direct) |
+//! | 3 | The descriptor that a direct call has closed |
+//! | 4 | The number of remaining empty polls. The upper half says whether those polls must still trap. |
+//! | 5 | The virtual thread ID and process ID of the running thread |
+//! | 8 to 19 | Each clock's offset from word 0, indexed by clock ID |
+//! | 32 and up | Scratch space for [`Clock::write_scratch`] |
 //!
-//! A second page, which programs can't change, has the code that reads the first. Behind it stands what direct calls
-//! may do: three sets of
-//! descriptors, two of calls, and how often the clock may have been read.
+//! A second page, which is read-only for programs, contains the code that reads the first page. The limits for direct
+//! calls follow that code: three descriptor bitmaps, two system call bitmaps, and the maximum number of clock reads.
 
 use std::fs::File;
 use std::os::fd::{AsRawFd, RawFd};
@@ -35,12 +34,12 @@ use crate::engine::random;
 use crate::engine::sys::SharedPage;
 use crate::error::Error;
 
-/// The date of runs that no other was set for: a day in November 2023.
+/// The default wall-clock time at the start of a run, which is in November 2023.
 pub(crate) const WALL_START: Duration = Duration::from_secs(1_700_000_000);
 
 pub(crate) const READS_PER_MICROSECOND: u64 = 32;
 
-/// The words of the page.
+/// Word indexes in the data page. See the module documentation for the layout.
 const TIME_WORD: usize = 0;
 const READ_COUNT_WORD: usize = 1;
 const CALL_BUDGET_WORD: usize = 2;
@@ -49,18 +48,18 @@ const POLL_BUDGET_WORD: usize = 4;
 const TID_PID_WORD: usize = 5;
 const FIRST_OFFSET_WORD: usize = 8;
 
-/// No descriptor has this number.
+/// A sentinel value that is never a valid file descriptor.
 const NO_FD: u64 = u32::MAX as u64;
 
-/// The words of the second one.
+/// Word indexes in the code page.
 const FD_BITMAPS_WORD: usize = 0x800 / 8;
 const CALL_BITMAPS_WORD: usize = 0x980 / 8;
 const MAX_READS_WORD: usize = 0x990 / 8;
 
-/// The clocks that programs read without a system call have the numbers below this.
+/// Programs can read clocks with an ID below this value without a system call.
 const CLOCK_COUNT: i32 = 12;
 
-/// Where in the page the notes start.
+/// The byte offset of the scratch space in the data page.
 const SCRATCH_OFFSET: u64 = 256;
 
 #[derive(Debug)]
@@ -68,21 +67,22 @@ pub(crate) struct Clock {
     page: File,
     words: SharedPage,
     code: SharedPage,
-    /// The engine's time when the page was last written.
+    /// The engine's time when the page was last updated.
     last_update: Duration,
-    /// What a wall clock that is right adds to the time since the start, in nanoseconds.
+    /// The offset of an unskewed wall clock from the time since the start of the run.
     wall_offset_ns: u64,
-    /// What a monotonic clock adds. It wraps when the machine starts anew.
+    /// The offset of the monotonic clock. After a reboot it can be negative, so it uses wrapping arithmetic.
     monotonic_offset_ns: u64,
-    /// How far the wall clock is wrong.
+    /// The wall clock's skew. A positive value means that the clock is ahead.
     skew_ns: i64,
-    /// How much later than the date of the run this machine's clock begins.
+    /// A small random delay that this node adds to the run's start date.
     start_jitter: Duration,
     boot_id: String,
 }
 
 impl Clock {
-    /// Machines are never switched on in the same microsecond: where they were, programs that draw from the time draw the same.
+    /// Creates a clock with a random start offset. The offset keeps programs that seed an RNG from the time from
+    /// getting the same seed on every node.
     pub(crate) fn new(rng: &mut ChaCha8Rng, date: Duration) -> Result<Clock, Error> {
         let page = memfd_create(c"clock", MFdFlags::MFD_CLOEXEC | MFdFlags::MFD_ALLOW_SEALING)
             .map_err(Error::system("creating a node's clock page"))?;
@@ -121,13 +121,13 @@ impl Clock {
         self.page.as_raw_fd()
     }
 
-    /// What a wall clock that is right shows at the start of the run.
+    /// Sets the unskewed wall-clock time at the start of the run.
     pub(crate) fn set_date(&mut self, date: Duration) {
         self.wall_offset_ns = nanoseconds(date + self.start_jitter);
         self.write_offsets();
     }
 
-    /// The machine starts anew, as after a loss of power.
+    /// Simulates a reboot, such as after a power loss. This resets the uptime and generates a new boot ID.
     pub(crate) fn reboot(&mut self, rng: &mut ChaCha8Rng) {
         let uptime_ns = 5_000_000_000 + rng.next_u64() % 5_000_000_000;
         self.monotonic_offset_ns = uptime_ns.wrapping_sub(nanoseconds(self.since_start()));
@@ -135,12 +135,13 @@ impl Clock {
         self.write_offsets();
     }
 
-    /// The same until the machine starts anew.
+    /// Returns the boot ID, which changes only when the node reboots.
     pub(crate) fn boot_id(&self) -> &str {
         &self.boot_id
     }
 
-    /// Moves it to the engine's time; a clock that reads took further waits there.
+    /// Advances the clock to the engine's time. If reads have already moved the clock past `now`, it keeps its value so
+    /// that it never goes backward.
     pub(crate) fn advance_to(&mut self, now: Duration) {
         if self.last_update != now {
             self.words.set(TIME_WORD, nanoseconds(self.since_start().max(now)));
@@ -149,7 +150,7 @@ impl Clock {
         }
     }
 
-    /// Sets the wall clock ahead of the true time, or behind it.
+    /// Sets the wall clock's skew. A negative value puts the clock behind the true time.
     pub(crate) fn set_skew(&mut self, skew_ns: i64) {
         self.skew_ns = skew_ns;
         self.write_offsets();
@@ -161,7 +162,7 @@ impl Clock {
         }
     }
 
-    /// What the process and the thread that run next have used of the processor.
+    /// Sets the CPU-time clocks for the process and thread that run next.
     pub(crate) fn set_cpu_times(&self, process: Duration, thread: Duration) {
         let now = nanoseconds(self.since_start());
         for (clock, cpu_time) in [(libc::CLOCK_PROCESS_CPUTIME_ID, process), (libc::CLOCK_THREAD_CPUTIME_ID, thread)] {
@@ -169,8 +170,9 @@ impl Clock {
         }
     }
 
-    /// The program may make so many direct calls, and so many of them may look for input and find none, until this time
-    /// since the cluster began. Those stop all the same if the engine `may_have_input` more.
+    /// Allows the program to make `calls` direct calls, of which `empty_polls` may be polls that find no input. The
+    /// budget expires at `until`, measured from the start of the run. If `may_have_input` is set, the engine may have
+    /// more input to deliver, so empty polls still trap.
     pub(crate) fn grant_direct_calls(&self, calls: u64, empty_polls: u32, may_have_input: bool, until: Duration) {
         let remaining_ns = nanoseconds(until).saturating_sub(self.words.get(TIME_WORD));
         self.code.set(MAX_READS_WORD, remaining_ns.div_ceil(1000) * READS_PER_MICROSECOND);
@@ -178,44 +180,45 @@ impl Clock {
         self.words.set(POLL_BUDGET_WORD, u64::from(empty_polls) | u64::from(may_have_input) << 32);
     }
 
-    /// What the thread that runs next and its process are called.
+    /// Publishes the virtual thread ID and process ID of the thread that runs next.
     pub(crate) fn publish_ids(&self, tid: i32, pid: i32) {
         self.words.set(TID_PID_WORD, u64::from(tid as u32) | u64::from(pid as u32) << 32);
     }
 
-    /// How many of both are left. There are none from now on.
+    /// Revokes the direct call budget, and returns the number of unused calls and unused empty polls.
     pub(crate) fn take_grant(&self) -> (u64, u32) {
         let remaining_calls = self.words.get(CALL_BUDGET_WORD) as u32 as i32;
         self.words.set(CALL_BUDGET_WORD, 0);
         (remaining_calls.max(0) as u64, self.words.get(POLL_BUDGET_WORD) as u32)
     }
 
-    /// The descriptor that a direct call has closed since this was last asked.
+    /// Returns and clears the descriptor that a direct call has closed, if any.
     pub(crate) fn take_closed_fd(&self) -> Option<i32> {
         let closed_fd = self.words.get(CLOSED_FD_WORD);
         self.words.set(CLOSED_FD_WORD, NO_FD);
         (closed_fd != NO_FD).then_some(closed_fd as i32)
     }
 
-    /// The descriptors that direct calls may read, those with which they may do more, and those that they may close.
+    /// Publishes three bitmaps: the descriptors that direct calls may read, may use for other operations, and may
+    /// close.
     pub(crate) fn publish_direct_fds(&self, descriptors: &[[u64; MAX_DIRECT_FDS / 64]; 3]) {
         for (index, &bits) in descriptors.iter().flatten().enumerate() {
             self.code.set(FD_BITMAPS_WORD + index, bits);
         }
     }
 
-    /// Lets as much time pass as it takes to read the clock so often.
+    /// Advances the clock by the cost of `reads` clock reads.
     pub(crate) fn charge_reads(&self, reads: u64) {
         self.words.set(READ_COUNT_WORD, self.words.get(READ_COUNT_WORD) + reads);
     }
 
-    /// The time since the cluster began, and what reading the clock took on top of it.
+    /// Returns the time since the start of the run, including the cost of clock reads.
     pub(crate) fn since_start(&self) -> Duration {
         let reads = self.words.get(READ_COUNT_WORD);
         Duration::from_nanos(self.words.get(TIME_WORD)) + Duration::from_micros(reads / READS_PER_MICROSECOND)
     }
 
-    /// What a read of the clock with this number shows.
+    /// Returns the current value of the given clock, and charges for one read.
     pub(crate) fn read(&self, clock_id: i32) -> Duration {
         self.charge_reads(1);
         let offset_ns = match clock_id {
@@ -227,12 +230,12 @@ impl Clock {
         Duration::from_nanos(nanoseconds(self.since_start()).wrapping_add(offset_ns))
     }
 
-    /// What the uptime was at this time since the cluster began.
+    /// Converts a time since the start of the run to the node's uptime.
     pub(crate) fn since_boot(&self, time: Duration) -> Duration {
         Duration::from_nanos(nanoseconds(time).wrapping_add(self.monotonic_offset_ns))
     }
 
-    /// What this clock adds to the time since the start.
+    /// Returns the given clock's offset from the time since the start of the run.
     fn clock_offset_ns(&self, clock_id: i32) -> u64 {
         if is_wall_clock(clock_id) {
             self.wall_offset_ns.saturating_add_signed(self.skew_ns)
@@ -241,24 +244,27 @@ impl Clock {
         }
     }
 
-    /// The time since the cluster began at which this clock shows `time`, or now if it has.
+    /// Converts `time` on the given clock to a time since the start of the run. Returns the current time if `time` has
+    /// already passed.
     pub(crate) fn to_run_time(&self, clock_id: i32, time: Duration) -> Duration {
         let now = self.since_start();
         let clock_now = Duration::from_nanos(nanoseconds(now).wrapping_add(self.clock_offset_ns(clock_id)));
         now + time.saturating_sub(clock_now)
     }
 
-    /// How long it takes until this clock shows `time`.
+    /// Returns the time remaining until the given clock reaches `time`.
     pub(crate) fn time_until(&self, clock_id: i32, time: Duration) -> Duration {
         self.to_run_time(clock_id, time).saturating_sub(self.since_start())
     }
 
-    /// Puts bytes where the node's processes can read and write them, and says at which address. The next note overwrites them.
+    /// Copies `bytes` to scratch space that the node's processes can read and write, and returns its address. The next
+    /// call overwrites the data. Panics if `bytes` does not fit.
     pub(crate) fn write_scratch(&self, bytes: &[u8]) -> u64 {
         self.try_write_scratch(bytes).expect("the note fits in the clock page")
     }
 
-    /// The same for bytes that come from a program, which may be too many.
+    /// Like [`Clock::write_scratch`], but fails with `ENAMETOOLONG` if `bytes` does not fit. Use this for data that
+    /// comes from a program.
     pub(crate) fn try_write_scratch(&self, bytes: &[u8]) -> Result<u64, Errno> {
         if bytes.len() as u64 > 0x1000 - SCRATCH_OFFSET {
             return Err(Errno::ENAMETOOLONG);
@@ -268,7 +274,7 @@ impl Clock {
     }
 }
 
-/// Whether this clock tells the date, so that it can be set.
+/// Returns whether the given clock is a wall clock, which can be skewed.
 pub(crate) fn is_wall_clock(clock_id: i32) -> bool {
     const CLOCK_REALTIME_ALARM: i32 = 8;
     matches!(clock_id, libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | CLOCK_REALTIME_ALARM | libc::CLOCK_TAI)

@@ -1,4 +1,4 @@
-//! The engine's ends of the programs' sockets, and what the network does to them.
+//! Tracks the engine's side of each program's socket connections, and delivers network data to them.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs;
@@ -23,37 +23,37 @@ use crate::program::NodeId;
 
 #[derive(Debug)]
 pub(crate) struct Sockets {
-    /// The start of all names that stand for ports: nobody else can guess it.
+    /// The random prefix of the abstract Unix socket names that represent ports. Other processes cannot guess it.
     pub(crate) prefix: String,
-    /// Where sockets connect to that open a connection.
+    /// The listener that a program's socket connects to when it opens an outgoing connection.
     pub(crate) hub: UnixListener,
-    /// Reports the ends on which programs did something.
+    /// An epoll instance that reports activity by programs on the engine's ends.
     pub(crate) epoll: Epoll,
-    /// It was given an end since it was last asked.
+    /// Whether an end was added to `epoll` since it was last polled.
     pub(crate) has_new_watches: bool,
-    /// What programs take for sockets of a network.
+    /// The Unix sockets that programs see as network sockets, by inode.
     pub(crate) by_inode: BTreeMap<u64, Socket>,
-    /// How long reading from a socket waits, where its program says so.
+    /// The receive timeout (`SO_RCVTIMEO`) of each socket that has one, by inode.
     pub(crate) receive_timeouts: BTreeMap<u64, Duration>,
     /// `SO_SNDTIMEO` of Unix sockets, which are not in `by_inode`.
     pub(crate) send_timeouts: BTreeMap<u64, Duration>,
-    /// The connections that nobody has accepted yet, by the inode of the listener.
+    /// The connections that have not been accepted yet, by the listener's inode.
     pub(crate) accept_queues: BTreeMap<u64, VecDeque<End>>,
     pub(crate) ends: BTreeMap<End, Connection>,
-    /// Ends that break as soon as their program has accepted them.
+    /// Connections to reset as soon as the program accepts them.
     pub(crate) reset_on_accept: BTreeSet<End>,
-    /// Ends whose program has not made room for all that came.
+    /// Connections with pending data that does not fit in the program's receive buffer.
     pub(crate) backlogged: BTreeSet<End>,
-    /// What is on its way within nodes.
+    /// Traffic in flight between sockets on the same node.
     pub(crate) loopback: Loopback,
-    /// Sockets whose messages have borders, by the numbers of the engine's ends.
+    /// The inode of each message-oriented socket, by the engine's end.
     pub(crate) inboxes: BTreeMap<End, u64>,
-    /// The call of a thread that looks what has arrived, and stands at its entry.
+    /// The current call of a thread that is stopped at system call entry to check for input.
     pub(crate) caller: Option<Call>,
-    /// Nodes that lost their power, until a program there makes a socket.
+    /// Nodes that have lost power. A node stays in this set until one of its programs creates a socket.
     pub(crate) powered_off: BTreeSet<NodeId>,
     last_end_id: u64,
-    /// With so many sockets it looks which of them are closed.
+    /// The number of sockets at which the next scan for closed sockets runs.
     sweep_threshold: usize,
 }
 
@@ -66,29 +66,30 @@ pub(crate) struct Connection {
     pub(crate) remote: SocketAddr,
     pub(crate) engine_stream: Option<UnixStream>,
     pub(crate) state: State,
-    /// `connect` has said how it ended.
+    /// Whether the result of `connect` has been reported to the program.
     pub(crate) connect_reported: bool,
-    /// Why it ended, if the kernel's word for it is not the right one.
+    /// The error to report instead of the kernel's, if the kernel's error would be wrong.
     pub(crate) error: Option<Errno>,
-    /// What the program has no room for yet.
+    /// Received data that does not fit in the program's receive buffer yet.
     pub(crate) unread: VecDeque<u8>,
-    /// No more will come after that.
+    /// Whether the peer has finished sending. The program gets EOF after `unread` is drained.
     pub(crate) peer_finished: bool,
-    /// The program sends no more.
+    /// Whether the program has finished sending.
     pub(crate) program_finished: bool,
-    /// The end of the program that it talks to, if it is one of the engine's.
+    /// The other end of the connection, if it also belongs to a program in this engine.
     pub(crate) peer: Option<End>,
-    /// Both are on one node, and the engine itself carries what they send.
+    /// Whether both ends are on the same node, in which case the engine relays the data itself.
     pub(crate) is_loopback: bool,
-    /// The caller says what has gone on of what it took from this program.
+    /// Whether flow control is on. The engine's caller then reports how much of this program's data it has forwarded.
     pub(crate) paced: bool,
-    /// What was taken from this program and has not reached the other one.
+    /// The number of bytes read from this program that have not reached the peer yet.
     pub(crate) in_flight_bytes: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum State {
-    /// The program's buffer is full of so many bytes that mean nothing, so that the kernel does not call it writable.
+    /// The connection is being established. The program's send buffer holds this many filler bytes, so that the kernel
+    /// does not report the socket as writable.
     Connecting(usize),
     Open,
     Refused(Errno),
@@ -122,12 +123,12 @@ impl Sockets {
         })
     }
 
-    /// The kernel's name for a socket that is bound.
+    /// Returns the abstract Unix address of the bound socket with this inode.
     pub(crate) fn abstract_address(&self, inode: u64) -> Result<UnixAddr, Errno> {
         UnixAddr::new_abstract(format!("{}/{inode}", self.prefix).as_bytes())
     }
 
-    /// A number for an end that nobody has yet.
+    /// Allocates a new, unique end ID.
     pub(crate) fn next_end(&mut self) -> End {
         self.last_end_id += 1;
         End(self.last_end_id)
@@ -163,7 +164,8 @@ impl Sockets {
         end
     }
 
-    /// The program accepted the connection that came first. Says who opened it.
+    /// Associates the oldest pending connection on `listener` with the newly accepted socket `inode`. Returns the
+    /// peer's address.
     pub(crate) fn record_accept(&mut self, listener: u64, inode: u64) -> Option<SocketAddr> {
         let end = self.accept_queues.get_mut(&listener)?.pop_front()?;
         let connection = self.ends.get_mut(&end)?;
@@ -185,7 +187,7 @@ impl Sockets {
         self.epoll.add(engine_stream, interest).map_err(Error::system("calling epoll"))
     }
 
-    /// Gives the program as much as it has room for.
+    /// Writes as much pending data as fits in the program's receive buffer.
     pub(crate) fn flush(&mut self, end: End) -> Result<(), io::ErrorKind> {
         let Some(connection) = self.ends.get_mut(&end) else { return Ok(()) };
         let Some(engine_stream) = &mut connection.engine_stream else { return Err(io::ErrorKind::BrokenPipe) };
@@ -212,7 +214,7 @@ impl Sockets {
         let Some(connection) = self.ends.get_mut(&end) else { return Ok(()) };
         let Some(engine_stream) = &mut connection.engine_stream else { return Ok(()) };
         if connection.peer_finished {
-            // It fails when the program has closed its socket, and then there is nobody to tell.
+            // This fails only if the program has closed its socket, in which case it needs no EOF.
             let _ = engine_stream.shutdown(Shutdown::Write);
             if connection.program_finished {
                 connection.engine_stream = None;
@@ -221,7 +223,7 @@ impl Sockets {
         Ok(())
     }
 
-    /// All connections of a node are gone, and nobody learns it.
+    /// Drops all connections of a node that has lost power, without notifying the peers.
     pub(crate) fn power_off_node(&mut self, node: NodeId) {
         let lost_ends: Vec<End> =
             self.ends.iter().filter(|(_, connection)| connection.node == node).map(|(&end, _)| end).collect();
@@ -233,7 +235,8 @@ impl Sockets {
         self.powered_off.insert(node);
     }
 
-    /// Forgets sockets that are closed, of which nobody tells where the engine has no end of them.
+    /// Removes closed sockets once the table has grown past a threshold. The engine is not notified when a program
+    /// closes a socket that has no engine end.
     pub(crate) fn sweep(&mut self) {
         if self.by_inode.len() >= self.sweep_threshold {
             self.forget_closed();
@@ -241,9 +244,9 @@ impl Sockets {
         }
     }
 
-    /// The same, however many there are.
+    /// Removes all closed sockets, regardless of the threshold.
     pub(crate) fn forget_closed(&mut self) {
-        // Each line has the inode of one: proc(5). Where it can't be read, all stay.
+        // Each line contains the inode of an open socket. See proc(5). If the file is unreadable, keep every socket.
         let Ok(text) = fs::read_to_string("/proc/net/unix") else { return };
         let open_inodes: BTreeSet<u64> =
             text.lines().filter_map(|line| line.split_whitespace().nth(6)?.parse().ok()).collect();
@@ -264,19 +267,19 @@ impl Sockets {
 }
 
 impl Engine {
-    /// Brings bytes to a program. One that has closed its socket answers with [`Event::Reset`].
+    /// Delivers bytes to a program. Emits [`Event::Reset`] if the program has closed its socket.
     pub fn deliver(&mut self, end: End, bytes: &[u8]) {
         if !self.try_deliver(end, bytes) {
             self.events.push(Event::Reset { end });
         }
     }
 
-    /// Whether the program's socket took what was last delivered to it.
+    /// Returns whether the program's socket accepted the most recent delivery.
     pub fn is_open(&self, end: End) -> bool {
         self.sockets.ends.contains_key(&end)
     }
 
-    /// Brings bytes to a program. Says whether its socket is open.
+    /// Delivers bytes to a program. Returns `false` if its socket is closed.
     pub(crate) fn try_deliver(&mut self, end: End, bytes: &[u8]) -> bool {
         let Some(connection) = self.sockets.ends.get_mut(&end) else { return false };
         connection.unread.extend(bytes);
@@ -288,12 +291,12 @@ impl Engine {
         is_open
     }
 
-    /// Tells a program that its peer will send no more.
+    /// Signals EOF to a program, because its peer has finished sending.
     pub fn finish(&mut self, end: End) {
         let Some(connection) = self.sockets.ends.get_mut(&end) else { return };
         connection.peer_finished = true;
         self.nodes[connection.node.0].may_be_ready = true;
-        // It fails when the program has closed its socket, and then there is nobody to tell.
+        // This fails only if the program has closed its socket, in which case it needs no EOF.
         let _ = self.sockets.flush(end);
     }
 }

@@ -1,4 +1,4 @@
-//! How often programs call the system, for whoever wonders what a run is busy with.
+//! Counts system calls per node, to help diagnose where a run spends its time.
 
 use syscalls::Sysno as S;
 
@@ -16,7 +16,8 @@ impl Engine {
         counts[number] += 1;
     }
 
-    /// What a node's programs have called since this was last asked, the most frequent first. What the kernel does alone is not counted.
+    /// Returns and resets a node's system call counts, most frequent first. Calls that the engine does not intercept
+    /// are not counted.
     pub fn take_calls(&mut self, node: NodeId) -> Vec<(&'static str, u64)> {
         let counts = std::mem::take(&mut self.nodes[node.0].call_counts);
         let nonzero_counts = counts.into_iter().enumerate().filter(|&(_, count)| count > 0);

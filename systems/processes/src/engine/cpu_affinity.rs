@@ -1,4 +1,5 @@
-//! One processor for the engine and its programs. They run in turns, and a turn passes twice as fast where no other must wake up.
+//! Pins the engine and its programs to one CPU. They run in turns, and switching is twice as fast when no other CPU has
+//! to wake up.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -6,19 +7,19 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use nix::sched::{CpuSet, sched_getaffinity, sched_getcpu, sched_setaffinity};
 use nix::unistd::Pid;
 
-/// Holds this thread, and what it starts, on one processor until it is dropped.
+/// A guard that pins this thread, and everything it starts, to one CPU until it is dropped.
 #[derive(Debug)]
 pub(crate) struct CpuPin {
-    /// Where it was allowed to run, and where it runs now.
+    /// The previous affinity mask and the chosen CPU, or `None` if pinning failed.
     pinned: Option<(CpuSet, usize)>,
 }
 
-/// How many engines of this process each processor has.
+/// The number of this process's engines that are pinned to each CPU.
 static ENGINES_PER_CPU: Mutex<BTreeMap<usize, usize>> = Mutex::new(BTreeMap::new());
 
 impl CpuPin {
-    /// The processor with the fewest engines, and this one if it is among them: the kernel has looked for an idle one. Where it refuses,
-    /// all is as it was, and slower.
+    /// Pins this thread to the CPU with the fewest engines. Ties go to the current CPU, which the kernel chose because
+    /// it was idle. If pinning fails, the engine still works but is slower.
     pub(crate) fn new() -> CpuPin {
         let this_thread = Pid::from_raw(0);
         let (Ok(previous_mask), Ok(current_cpu)) = (sched_getaffinity(this_thread), sched_getcpu()) else {
@@ -43,13 +44,13 @@ impl Drop for CpuPin {
     fn drop(&mut self) {
         if let Some((previous_mask, cpu)) = &self.pinned {
             lock_engine_counts().entry(*cpu).and_modify(|count| *count -= 1);
-            // It was allowed before.
+            // Restoring a mask that was valid before should not fail.
             let _ = sched_setaffinity(Pid::from_raw(0), previous_mask);
         }
     }
 }
 
-/// The numbers are right at any time, also when a holder panicked.
+/// Locks the per-CPU counts. They are always consistent, so poisoning is ignored.
 fn lock_engine_counts() -> MutexGuard<'static, BTreeMap<usize, usize>> {
     ENGINES_PER_CPU.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,7 +1,8 @@
-//! Who takes a signal, and what becomes of the wait that it ends.
+//! Chooses the thread that receives a signal, and interrupts that thread's blocking call.
 //!
-//! All threads stand when a signal comes, so the kernel chooses none: the first of the process to run takes it. That one is found here by the
-//! kernel's rule: the first thread if it does not block the signal, else another, and no wait but its own ends.
+//! All threads are stopped when a signal arrives, so the kernel does not choose a recipient: the first thread of the
+//! process to run receives it. This module applies the kernel's rule instead. It picks the leader unless the leader
+//! blocks the signal, and otherwise another thread. Only the chosen thread is interrupted.
 
 use std::fs;
 
@@ -15,16 +16,16 @@ use crate::engine::memory::Memory;
 use crate::engine::processor;
 use crate::engine::tasks::{ProcessId, ResumeAction, Thread, ThreadId, Wait};
 
-/// How the kernel goes on after a call that a signal interrupted: it makes the call again if the handler was set with `SA_RESTART`, if
-/// there is no handler, or in any case. Programs never see these.
+/// Kernel-internal error codes for an interrupted call, which programs never see. The kernel restarts the call if the
+/// handler has `SA_RESTART` (`ERESTARTSYS`), if there is no handler (`ERESTARTNOHAND`), or always (`ERESTARTNOINTR`).
 const ERESTARTSYS: i64 = 512;
 const ERESTARTNOHAND: i64 = 514;
 const ERESTARTNOINTR: i64 = 513;
 
-/// What the kernel tells of a thread's signals.
+/// A thread's signal masks, as reported by `/proc/<tid>/status`.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct SignalStatus {
-    /// Those that were sent to this thread, and to its process.
+    /// The signals pending for this thread. The next field holds those pending for the whole process.
     thread_pending: u64,
     process_pending: u64,
     blocked: u64,
@@ -33,11 +34,11 @@ pub(crate) struct SignalStatus {
     pub(crate) is_dead: bool,
 }
 
-/// Signals that do nothing where no handler is set: SIGCHLD, SIGCONT, SIGURG and SIGWINCH.
+/// Signals that are ignored by default: `SIGCHLD`, `SIGCONT`, `SIGURG` and `SIGWINCH`.
 const IGNORED_BY_DEFAULT: u64 = 1 << 16 | 1 << 17 | 1 << 22 | 1 << 27;
 
 impl SignalStatus {
-    /// None if the thread is gone.
+    /// Reads the signal status of a thread. Returns `None` if the thread no longer exists.
     pub(crate) fn read(tid: Pid) -> Option<SignalStatus> {
         let text = fs::read_to_string(format!("/proc/{tid}/status")).ok()?;
         let mut signals = SignalStatus::default();
@@ -46,7 +47,7 @@ impl SignalStatus {
             let mask = || u64::from_str_radix(value, 16).unwrap_or_default();
             match name {
                 "State" => signals.is_dead = value.starts_with(['Z', 'X']),
-                // The watchdog stops threads by this signal, and no program gets it.
+                // The watchdog uses `SIGSTOP` to stop threads. It is never delivered to the program.
                 "SigPnd" => signals.thread_pending = mask() & !signal_bit(libc::SIGSTOP),
                 "ShdPnd" => signals.process_pending = mask(),
                 "SigBlk" => signals.blocked = mask(),
@@ -62,7 +63,7 @@ impl SignalStatus {
         self.thread_pending | self.process_pending
     }
 
-    /// Those that do something when they come.
+    /// Returns the mask of signals that have an effect when they are delivered.
     fn effective_mask(&self) -> u64 {
         self.caught | !(self.ignored | IGNORED_BY_DEFAULT)
     }
@@ -71,24 +72,25 @@ impl SignalStatus {
         self.ignored & signal_bit(signal) != 0
     }
 
-    /// Whether this one ends the process.
+    /// Returns whether `signal` terminates the process.
     pub(crate) fn is_fatal(&self, signal: i32) -> bool {
         self.effective_mask() & !self.caught & signal_bit(signal) != 0
     }
 
-    /// Whether one of them interrupts the thread, with the signals blocked that `mask` says if it says.
+    /// Returns whether a pending signal would interrupt the thread. `mask`, if given, replaces the thread's blocked
+    /// set.
     pub(crate) fn would_interrupt(&self, mask: Option<u64>) -> bool {
         self.pending() & self.effective_mask() & !mask.unwrap_or(self.blocked) != 0
     }
 }
 
-/// The place of a signal in a mask.
+/// Returns the bit that represents `signal` in a signal mask.
 pub(crate) fn signal_bit(signal: i32) -> u64 {
     1_u64.checked_shl((signal - 1) as u32).unwrap_or_default()
 }
 
 impl Engine {
-    /// Finds who takes the signals that were sent since the last turn. They run first.
+    /// Chooses recipients for the signals sent since the last turn, and schedules those threads first.
     pub(crate) fn deliver_signals(&mut self) {
         for process in self.signals.take_marked() {
             if self.tasks.processes.contains_key(&process) {
@@ -118,22 +120,22 @@ impl Engine {
         self.tasks.processes.entry(process).and_modify(|process| process.has_pending_signal = pending != 0);
     }
 
-    /// Ends the wait of a thread that takes these signals.
+    /// Interrupts the wait of a thread that is about to receive the given signals.
     fn interrupt_wait(&mut self, id: ThreadId, received_mask: u64) {
         let thread = self.thread(id);
         thread.has_signal = true;
         let next = match thread.wait {
-            // A disk finishes what it has begun.
+            // Waits for disk I/O and for a `vfork` child are not interruptible.
             None | Some(Wait::VforkChild(_) | Wait::Disk) => return,
-            // It is at no call.
+            // The thread is not in a system call.
             Some(Wait::Spin | Wait::Retry) => ResumeAction::Resume,
             _ if thread.partial_transfer.is_some() => {
                 ResumeAction::Return(thread.partial_transfer.take().map_or(0, |partial| partial.done as i64))
             }
             Some(Wait::Throttled) => ResumeAction::Interrupted(ERESTARTNOINTR),
-            // sigtimedwait
+            // The thread is in `sigtimedwait` and is waiting for one of these signals.
             Some(Wait::Signal) if thread.awaited_signals & received_mask != 0 => ResumeAction::HandleAgain,
-            // The kernel finds the signal with the mask that the call sets.
+            // Let the kernel run the call, so that it delivers the signal under the call's temporary mask.
             _ if thread.wait_sigmask.is_some() => ResumeAction::Resume,
             _ => ResumeAction::Interrupted(restart_code(thread)),
         };
@@ -144,7 +146,7 @@ impl Engine {
         self.thread(id).previous_deadline = None;
     }
 
-    /// Tells a sleeper that is interrupted how long it would have slept on.
+    /// Writes the remaining time of an interrupted sleep to the call's `rem` argument.
     fn write_remaining_sleep(&self, id: ThreadId) {
         let Thread { tid, deadline, entry_registers: entry, .. } = &self.tasks.threads[&id];
         let (number, args) = processor::decode_syscall(entry);
@@ -155,13 +157,13 @@ impl Engine {
         };
         let remaining = deadline.unwrap_or_default().saturating_sub(self.time.now());
         if rem != 0 {
-            // A program that gave a wrong address finds nothing there.
+            // Ignore the error if the program passed a bad address.
             let _ = Memory(*tid).write_timespec(rem, remaining);
         }
     }
 }
 
-/// How the call goes on in which this thread waits: see `signal(7)`.
+/// Returns the error code that determines whether the thread's interrupted call is restarted. See `signal(7)`.
 fn restart_code(thread: &Thread) -> i64 {
     match S::new(processor::decode_syscall(&thread.entry_registers).0 as usize) {
         Some(S::epoll_wait | S::epoll_pwait | S::epoll_pwait2 | S::rt_sigtimedwait | S::connect) => Errno::EINTR as i64,

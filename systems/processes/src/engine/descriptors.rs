@@ -1,7 +1,9 @@
-//! A program's descriptors: what they are, and the engine's copies of those on which threads wait.
+//! Caches the type of each of a program's file descriptors, and holds the engine's copies of the descriptors that
+//! threads wait on.
 //!
-//! A copy comes by `SCM_RIGHTS`: the thread, which stands at the entry of a system call, is made to send it first. `pidfd_getfd`
-//! would be simpler, but Docker's default rules forbid it. No copy outlives the descriptor: else nobody would see a pipe end.
+//! The engine obtains a copy by injecting a `sendmsg` with `SCM_RIGHTS` into a thread that is stopped at system call
+//! entry. `pidfd_getfd` would be simpler, but Docker's default rules forbid it. A copy must never outlive the program's
+//! descriptor, or the other end of a pipe would never see it close.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -25,18 +27,18 @@ use crate::error::Error;
 pub(crate) struct Descriptor {
     pub(crate) kind: Kind,
     pub(crate) inode: u64,
-    /// Reading and writing never wait.
+    /// Whether reads and writes never block.
     pub(crate) nonblocking: bool,
     /// The kernel's id of an eventfd. All eventfds share one inode.
     pub(crate) event_id: Option<u32>,
     pub(crate) copy: Option<Rc<OwnedFd>>,
-    /// How often the program wrote to it, if it is a file.
+    /// The number of writes to the descriptor, if it is a file.
     pub(crate) write_count: u32,
-    /// Reading, and writing if it is no file, needs no look of the engine.
+    /// Whether reads may bypass the engine. If the descriptor is not a file, writes may bypass it too.
     pub(crate) allows_direct: bool,
 }
 
-/// A process's descriptors by their numbers, and whether any of them may have changed.
+/// A process's cached descriptors by number, with a flag that is set on every mutable access.
 #[derive(Debug, Default)]
 pub(crate) struct Descriptors {
     entries: BTreeMap<i32, Descriptor>,
@@ -44,7 +46,7 @@ pub(crate) struct Descriptors {
 }
 
 impl Descriptors {
-    /// Whether one may have changed since this was last asked.
+    /// Returns whether any descriptor may have changed since the last call.
     pub(crate) fn take_changed(&mut self) -> bool {
         std::mem::take(&mut self.changed)
     }
@@ -67,20 +69,21 @@ impl DerefMut for Descriptors {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// A file or a folder.
+    /// A regular file or a directory.
     File,
     /// `/dev/urandom` or `/dev/random`.
     Random,
     Socket,
     Pipe,
-    /// The pipe that is the standard output of a program that talks.
+    /// The standard output pipe of a program that communicates over standard input and output.
     Output,
-    /// Anything else: events, epoll, `/dev/null`.
+    /// Any other descriptor, such as an eventfd, an epoll instance or `/dev/null`.
     Other,
 }
 
 impl Engine {
-    /// What the descriptor is.
+    /// Returns information about a descriptor, reading it from `/proc` on a cache miss. Fails with `EBADF` if the
+    /// descriptor is not open.
     pub(crate) fn descriptor(&mut self, call: &Call, fd: i32) -> Result<Descriptor, Errno> {
         if let Some(cached) = self.process(call).descriptors.get(&fd) {
             return Ok(cached.clone());
@@ -110,7 +113,7 @@ impl Engine {
         Ok(descriptor)
     }
 
-    /// The engine's own copy of it.
+    /// Returns the engine's copy of a descriptor, fetching it from the program on first use.
     pub(crate) fn copy_descriptor(&mut self, call: &Call, fd: i32) -> Result<Rc<OwnedFd>, CallError> {
         if let Some(copy) = self.descriptor(call, fd)?.copy {
             return Ok(copy);
@@ -122,7 +125,8 @@ impl Engine {
         Ok(copy)
     }
 
-    /// The copy of a file's descriptor, if there is one or it pays to have one: to ask a copy is faster than to ask `/proc`.
+    /// Counts a write to a file, and returns the engine's copy of its descriptor if there is one. A copy is made once
+    /// the file is written often enough, because querying a copy is faster than reading `/proc`.
     pub(crate) fn copy_if_written_often(&mut self, call: &Call, fd: i32) -> Result<Option<Rc<OwnedFd>>, CallError> {
         const MIN_WRITES_FOR_COPY: u32 = 8;
         let mut descriptor = self.descriptor(call, fd)?;
@@ -136,7 +140,7 @@ impl Engine {
     }
 
     fn fetch_copy(&mut self, call: &Call, fd: i32) -> Result<OwnedFd, CallError> {
-        // a `msghdr`, its one `iovec`, a byte to send, and the control message with the descriptor
+        // The scratch space holds a `msghdr`, its single `iovec`, one data byte and the `SCM_RIGHTS` control message.
         let scratch_address = crate::engine::processor::CLOCK_PAGE_ADDRESS + 256;
         let header = [0, 0, scratch_address + 56, 1, scratch_address + 80, 24, 0];
         let data = [scratch_address + 72, 1, 0];
@@ -153,7 +157,8 @@ impl Engine {
         self.descriptor_channel.receive()?.ok_or_else(|| Errno::EMFILE.into())
     }
 
-    /// Makes the thread, which stands at the entry of a system call, do another one first.
+    /// Makes a thread that is stopped at system call entry execute another system call first, and returns that call's
+    /// result. Afterward, the thread is stopped at the entry of its original call again.
     pub(crate) fn inject_syscall(&mut self, call: &Call, number: u64, arguments: [u64; 6]) -> Result<i64, CallError> {
         let map_error = || Error::system("injecting a system call into a program");
         let set_registers = |registers| nix::sys::ptrace::setregs(call.tid, registers).map_err(map_error());
@@ -173,7 +178,7 @@ impl Engine {
             let (_, stop) = sys::wait(Some(call.tid)).map_err(Error::system("waiting for a program"))?;
             match stop {
                 stop if stop == expected_stop => return Ok(()),
-                // It is sent again when this is done.
+                // Defer the signal. It is sent again after the injected call.
                 sys::Stop::Signal(_) => {
                     self.postpone_signal(call);
                     sys::resume(call.tid, until, 0).map_err(Error::system("injecting a system call into a program"))?;
@@ -184,14 +189,14 @@ impl Engine {
     }
 }
 
-/// What the kernel tells of an open descriptor.
+/// The kernel's state for an open descriptor.
 pub(crate) struct FdInfo {
     pub(crate) flags: i32,
     pub(crate) position: u64,
     pub(crate) event_id: Option<u32>,
 }
 
-/// What the kernel tells of a descriptor: a copy of it spares the way through `/proc`.
+/// Returns the flags and file offset of a descriptor. Uses `copy` if there is one, which avoids reading `/proc`.
 pub(crate) fn query_fd_info(call: &Call, fd: i32, copy: Option<&OwnedFd>) -> Result<FdInfo, Errno> {
     if let Some(copy) = copy {
         let position = lseek(copy, 0, Whence::SeekCur).map_or(0, |position| position as u64);
@@ -200,7 +205,7 @@ pub(crate) fn query_fd_info(call: &Call, fd: i32, copy: Option<&OwnedFd>) -> Res
     read_fdinfo(call.tid, fd)
 }
 
-/// Reads `/proc/<tid>/fdinfo/<number>`.
+/// Reads `/proc/<tid>/fdinfo/<fd>`.
 pub(crate) fn read_fdinfo(tid: Pid, fd: i32) -> Result<FdInfo, Errno> {
     let text = fs::read_to_string(format!("/proc/{tid}/fdinfo/{fd}")).map_err(|_| Errno::EBADF)?;
     let field = |name| text.lines().find_map(|line| line.strip_prefix(name)).unwrap_or_default().trim();

@@ -32,7 +32,7 @@ pub(crate) struct EndlessLoop {
     pub(crate) inputs: BTreeSet<(u64, usize)>,
 }
 
-/// Why there is no proof.
+/// The reason that a proof failed.
 #[derive(Debug)]
 pub(crate) enum Unproven {
     MayEnd,

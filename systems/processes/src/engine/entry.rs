@@ -1,4 +1,4 @@
-//! A thread at the entry of a system call, and at its end.
+//! Handles system call entry and exit stops.
 
 use nix::errno::Errno;
 use nix::sys::ptrace;
@@ -12,13 +12,13 @@ use crate::engine::turn::{MAX_CALLS_PER_INSTANT, TIME_SLICE, ignore_esrch, try_r
 use crate::error::Error;
 
 impl Engine {
-    /// The thread calls the system. Says whether it goes on.
+    /// Handles a thread's stop at system call entry. Returns whether the thread can keep running.
     pub(super) fn handle_syscall_entry(&mut self, id: ThreadId) -> Result<bool, Error> {
         let Some(entry) = try_read_registers(self.tasks.threads[&id].tid)? else { return Ok(true) };
         self.handle_syscall_with_registers(id, entry)
     }
 
-    /// The same for one whose registers are known.
+    /// Like `handle_syscall_entry`, for a thread whose registers have already been read.
     pub(super) fn handle_syscall_with_registers(&mut self, id: ThreadId, entry: Registers) -> Result<bool, Error> {
         let thread = self.thread(id);
         (thread.entry_registers, thread.restart_code, thread.spin_inspections) = (entry, None, 0);
@@ -32,6 +32,8 @@ impl Engine {
         node.calls_this_instant += 1;
         let call_count = node.calls_this_instant;
         let (node_time, elapsed) = self.node_time_and_elapsed(call.node);
+        // A node that never blocks would stop virtual time, so delay it once it has used up its calls or its time
+        // slice.
         if call_count > MAX_CALLS_PER_INSTANT || elapsed >= TIME_SLICE {
             self.tasks.charge_cpu_time(call.process, id, TIME_SLICE.saturating_sub(elapsed));
             let resume_at = node_time.max(now + TIME_SLICE);
@@ -103,7 +105,7 @@ impl Engine {
         Ok(Call { thread: id, process: thread.process, node: thread.node, tid: thread.tid, number, args, entry })
     }
 
-    /// The thread is at the end of a call whose result the engine wants to see.
+    /// Handles the exit stop of a system call whose result the engine post-processes.
     pub(super) fn handle_syscall_exit(&mut self, id: ThreadId) -> Result<(), Error> {
         let thread = self.thread(id);
         let Some(after) = thread.exit_action.take() else { return Ok(()) };

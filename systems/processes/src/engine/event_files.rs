@@ -26,7 +26,7 @@ pub(crate) struct EventFile {
     id: Option<u32>,
     /// The engine's descriptor, which also keeps the kernel from reusing the id.
     pub(crate) copy: Rc<OwnedFd>,
-    /// The signals of a signalfd, or `None` for a timerfd.
+    /// The signal mask of a signalfd, or `None` for a timerfd.
     pub(crate) signals: Option<u64>,
 }
 

@@ -1,6 +1,8 @@
-//! What several filters of a program say together of one system call: the strictest of them counts, and of equal ones the newest.
+//! Evaluates a program's seccomp filters for a system call. The strictest result wins, and ties go to the newest
+//! filter.
 //!
-//! The kernel runs them itself. It is asked here only where more than one could refuse a call, since it tells the engine of one.
+//! The kernel also runs the filters, but it reports only one result to the engine. This module is used only when more
+//! than one filter could reject a call.
 
 use std::rc::Rc;
 
@@ -8,12 +10,13 @@ use nix::libc;
 
 use crate::engine::calls::Call;
 
-/// The filters that a process has set, the oldest first: instructions of eight bytes.
+/// A process's seccomp filters, oldest first. Each filter is a sequence of 8-byte BPF instructions.
 pub(crate) type Filters = Vec<Rc<Vec<u8>>>;
 
 const AUDIT_ARCH_X86_64: u32 = 0xc000_003e;
 
-/// The highest half of the answers is the action, and lower ones, with a sign, are stricter.
+/// Returns the strictest result of all filters. The upper 16 bits of a result are the action, and a lower signed value
+/// is stricter.
 pub(crate) fn strictest_result(filters: &Filters, call: &Call) -> u32 {
     let mut data = (call.number.id() as u32).to_le_bytes().to_vec();
     data.extend(AUDIT_ARCH_X86_64.to_le_bytes());
@@ -26,7 +29,8 @@ pub(crate) fn strictest_result(filters: &Filters, call: &Call) -> u32 {
         .unwrap_or(libc::SECCOMP_RET_ALLOW)
 }
 
-/// Runs one filter: the classic BPF of `linux/filter.h`. `None` for what the kernel would not have taken.
+/// Runs one classic BPF filter, as defined in `linux/filter.h`. Returns `None` if the filter is invalid or divides by
+/// zero.
 fn run_filter(filter: &[u8], data: &[u8]) -> Option<u32> {
     let (mut accumulator, mut index, mut memory) = (0_u32, 0_u32, [0_u32; 16]);
     let mut pc = 0;
@@ -40,7 +44,7 @@ fn run_filter(filter: &[u8], data: &[u8]) -> Option<u32> {
             libc::BPF_IMM => Some(constant),
             libc::BPF_ABS => data.get(offset..offset + 4)?.try_into().ok().map(u32::from_le_bytes),
             libc::BPF_MEM => memory.get(offset).copied(),
-            // the length of what it looks at
+            // This is the size of `struct seccomp_data`.
             libc::BPF_LEN => Some(64),
             _ => None,
         };
@@ -54,7 +58,7 @@ fn run_filter(filter: &[u8], data: &[u8]) -> Option<u32> {
                     libc::BPF_ADD => accumulator.wrapping_add(operand),
                     libc::BPF_SUB => accumulator.wrapping_sub(operand),
                     libc::BPF_MUL => accumulator.wrapping_mul(operand),
-                    // By zero, the filter ends and refuses.
+                    // Division by zero ends the filter and rejects the call.
                     libc::BPF_DIV => accumulator.checked_div(operand)?,
                     libc::BPF_OR => accumulator | operand,
                     libc::BPF_AND => accumulator & operand,

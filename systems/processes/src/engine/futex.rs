@@ -1,7 +1,7 @@
-//! Futexes: threads that wait for one another do it here, so that who wakes is the same in every run.
+//! Emulates futexes. Threads block in the engine rather than in the kernel, so that the wakeup order is deterministic.
 //!
-//! A futex is identified by its memory, not by its address. Shared memory may be mapped at different addresses, and after `fork` the same
-//! address may refer to two private copies.
+//! A futex is identified by its memory, not by its address. Shared memory may be mapped at different addresses, and
+//! after `fork` the same address may refer to two private copies.
 
 use std::time::Duration;
 
@@ -16,12 +16,12 @@ use crate::engine::tasks::{ProcessId, ResumeAction, ThreadId, Wait};
 
 const FUTEX_LOCK_PI2: i32 = 13;
 
-/// Where a futex is.
+/// The location of a futex word.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FutexLocation {
     pub(crate) process: ProcessId,
     pub(crate) address: u64,
-    /// Other processes may use it.
+    /// Whether other processes may use the futex.
     pub(crate) shared: bool,
 }
 
@@ -29,7 +29,8 @@ impl Engine {
     pub(crate) fn handle_futex(&mut self, call: &Call) -> Result<Action, CallError> {
         match call.number {
             S::sched_yield => {
-                // Who yields in a loop waits for time to pass, or for another thread.
+                // A thread that yields in a loop is waiting for another thread or for time to pass, so advance the
+                // clock.
                 self.node(call).clock.charge_reads(64);
                 return Ok(Action::Yield);
             }
@@ -53,7 +54,7 @@ impl Engine {
             }
             libc::FUTEX_WAKE_OP => self.futex_wake_op(call, shared),
             command @ (libc::FUTEX_LOCK_PI | FUTEX_LOCK_PI2) => {
-                // The older one has no flag for its clock, which tells the date.
+                // `FUTEX_LOCK_PI` has no clock flag and always uses the wall clock.
                 let is_realtime = command == libc::FUTEX_LOCK_PI || op as i32 & libc::FUTEX_CLOCK_REALTIME != 0;
                 let deadline = self.futex_deadline(call, Some(is_realtime))?;
                 self.futex_lock_pi(call, false, deadline)
@@ -79,7 +80,8 @@ impl Engine {
         ))
     }
 
-    /// Until when a thread waits for a futex: for a while, or until the wall clock or the monotonic one shows a time.
+    /// Returns the deadline of a futex wait, if it has one. With `absolute_realtime` set to `None`, the timeout is
+    /// relative. Otherwise it is an absolute time on the wall clock (`true`) or the monotonic clock (`false`).
     fn futex_deadline(&mut self, call: &Call, absolute_realtime: Option<bool>) -> Result<Option<Duration>, Errno> {
         if call.args[3] == 0 {
             return Ok(None);
@@ -91,10 +93,10 @@ impl Engine {
         Ok(Some(self.deadline(call, timeout)))
     }
 
-    /// Those who wait there, in the order in which they began to.
+    /// Returns the threads that wait on a futex with a bitset that overlaps `mask`, in FIFO order.
     pub(crate) fn find_futex_waiters(&self, location: FutexLocation, mask: u32) -> Vec<ThreadId> {
         let node = self.tasks.processes[&location.process].node;
-        // Another process may have shared memory at another address.
+        // Another process may have mapped the shared memory at a different address.
         let (from, to) = if location.shared { (0, u64::MAX) } else { (location.address, location.address) };
         let candidates: Vec<(u64, ThreadId, FutexLocation)> = self
             .wait_queues
@@ -170,7 +172,8 @@ impl Engine {
         moved
     }
 
-    /// `FUTEX_WAKE_OP`, which old C libraries use for condition variables: futex(2) has what the numbers mean.
+    /// Implements `FUTEX_WAKE_OP`, which old C libraries use for condition variables. See futex(2) for the encoding of
+    /// `val3`.
     fn futex_wake_op(&mut self, call: &Call, shared: bool) -> Result<Action, CallError> {
         let [uaddr, _, val, val2, uaddr2, val3] = call.args;
         let sign_extend = |value: u64| (value as i32) << 20 >> 20;
@@ -202,7 +205,8 @@ impl Engine {
         Ok(Action::Return(woken))
     }
 
-    /// A thread that ends clears a number for which others wait.
+    /// Wakes the threads whose futex word has changed. When a thread exits, the kernel clears its thread ID word, which
+    /// joining threads wait on.
     pub(crate) fn wake_joiners(&mut self, process: ProcessId) {
         let mut joiners = Vec::new();
         for (&id, thread) in self.tasks.threads.iter().filter(|(_, thread)| thread.process == process) {

@@ -1,4 +1,4 @@
-//! Numbers of processes and threads: programs see small ones that are the same in every run, and no other node's processes.
+//! Virtual process, thread and user IDs. Programs see small, deterministic IDs and cannot see other nodes' processes.
 
 use nix::errno::Errno;
 use nix::libc;
@@ -9,7 +9,8 @@ use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::tasks::{ExitAction, Process, ProcessId};
 
-/// The user and the group that all programs seem to run as, whoever runs them: some refuse to be root, and some tell who they are.
+/// The UID and GID that all programs see, regardless of the real user. Some programs refuse to run as root, and some
+/// report their user.
 pub(crate) const VIRTUAL_UID: u32 = 1000;
 
 pub(crate) fn handle_credentials(_: &mut Engine, call: &Call) -> Result<Action, CallError> {
@@ -28,7 +29,7 @@ pub(crate) fn handle_credentials(_: &mut Engine, call: &Call) -> Result<Action, 
             }
             Ok(Action::Return(0))
         }
-        // An ordinary user may become only who they are.
+        // An unprivileged user cannot change its groups or capabilities.
         S::setgroups | S::capset => Err(Errno::EPERM.into()),
         _ => {
             let count = match call.number {
@@ -67,7 +68,7 @@ impl Engine {
                 0
             }
             S::getpriority | S::setpriority | S::ioprio_get | S::ioprio_set => return self.handle_priority(call),
-            // There is one processor.
+            // A node has a single CPU, so the mask must include CPU 0.
             S::sched_setaffinity if second == 0 || call.memory().read::<1>(third)?[0] & 1 == 0 => {
                 return Err(Errno::EINVAL.into());
             }
@@ -113,7 +114,7 @@ impl Engine {
         Ok(Action::Return(i64::from(result)))
     }
 
-    /// Returns the error of a `sched_*` call whose first argument names no thread of the node.
+    /// Fails if the first argument of a `sched_*` call is not a thread on this node.
     fn check_scheduling_target(&self, call: &Call) -> Result<(), Errno> {
         let negative_pid_error = match call.number {
             S::sched_getaffinity | S::sched_setaffinity => Errno::ESRCH,
@@ -134,7 +135,8 @@ impl Engine {
         }
     }
 
-    /// Priorities change nothing here, but programs find what they have set. Those of groups and users are the caller's.
+    /// Passes a priority call to the kernel. Priorities do not affect the engine's scheduling, but programs can read
+    /// back the value they set. Calls for a group or a user apply to the caller.
     fn handle_priority(&self, call: &Call) -> Result<Action, CallError> {
         let which_process = u64::from(matches!(call.number, S::ioprio_get | S::ioprio_set));
         let target_tid = match call.args {
@@ -149,7 +151,7 @@ impl Engine {
         ))
     }
 
-    /// The process with this number on the caller's node, or the caller's own if it is 0.
+    /// Returns the process with this virtual PID on the caller's node. PID 0 means the caller.
     fn process_by_pid(&self, call: &Call, pid: i32) -> Result<&Process, Errno> {
         let id = if pid == 0 { call.process } else { self.tasks.find_process(call.node, pid)? };
         Ok(&self.tasks.processes[&id])
@@ -165,7 +167,8 @@ impl Engine {
         Ok(pid)
     }
 
-    /// `setpgid`: of itself or of a child, to a group of its own or to one of the session.
+    /// Implements `setpgid`. The target must be the caller or its child, and the group must be new or in the same
+    /// session.
     fn handle_setpgid(&mut self, call: &Call) -> Result<i32, Errno> {
         let process = self.process_by_pid(call, call.int_arg(0))?;
         let (pid, session) = (process.virtual_pid, process.session);
@@ -186,7 +189,7 @@ impl Engine {
         Ok(0)
     }
 
-    /// The names of a process's node and program, for errors.
+    /// Returns the names of a process's node and program, for error messages.
     pub(crate) fn node_and_program_names(&self, process: ProcessId) -> (String, String) {
         let process = &self.tasks.processes[&process];
         (self.nodes[process.node.0].machine.name.clone(), process.program.clone())
@@ -212,19 +215,19 @@ fn clone_action(call: &Call, flags: u64, parent_tid: u64, child_tid: u64) -> Act
     )
 }
 
-/// `prctl`: the kernel does what concerns the caller alone.
+/// Handles `prctl`. Options that affect only the caller are passed to the kernel.
 pub(crate) fn handle_prctl(engine: &mut Engine, call: &Call) -> Result<Action, CallError> {
     match call.int_arg(0) {
         libc::PR_SET_CHILD_SUBREAPER => {
             engine.process(call).is_subreaper = call.args[1] != 0;
             Ok(Action::Kernel)
         }
-        // The engine reads the memory of all programs, also of those that forbid it to others, and traces their reads of the counter.
+        // Only record this setting, because the engine must be able to read every program's memory.
         libc::PR_SET_DUMPABLE => {
             engine.process(call).hardening.undumpable = call.args[1] == 0;
             Ok(Action::Return(0))
         }
-        // All have given them up already, so that an ordinary user may run this.
+        // `no_new_privs` is already set for all programs, so that the engine can run unprivileged.
         libc::PR_SET_NO_NEW_PRIVS if call.args[1] == 1 => {
             engine.process(call).hardening.no_new_privs = true;
             Ok(Action::Return(0))
@@ -237,7 +240,7 @@ pub(crate) fn handle_prctl(engine: &mut Engine, call: &Call) -> Result<Action, C
             call.memory().write(call.args[1], &libc::PR_TSC_ENABLE.to_le_bytes())?;
             Ok(Action::Return(0))
         }
-        // An ordinary user has no capabilities, whoever runs this.
+        // Programs run as an unprivileged user without capabilities, even if the engine runs as root.
         libc::PR_CAPBSET_DROP | libc::PR_SET_SECUREBITS => Err(Errno::EPERM.into()),
         libc::PR_CAP_AMBIENT if call.int_arg(1) == libc::PR_CAP_AMBIENT_RAISE => Err(Errno::EPERM.into()),
         libc::PR_SET_TSC | libc::PR_CAP_AMBIENT => Ok(Action::Return(0)),

@@ -1,17 +1,19 @@
-//! Where instructions begin. A number on a stack may look like an address in the code and be none, and a breakpoint in the middle of an
-//! instruction makes it another one.
+//! Finds instruction boundaries. A value on the stack can look like a code address without being one, and a breakpoint
+//! in the middle of an instruction would corrupt that instruction.
 //!
-//! Code of x86 can't be read backwards. Read forwards from any byte, it soon falls into step with the true instructions.
+//! x86 code cannot be decoded backward. However, decoding forward from any byte soon synchronizes with the real
+//! instructions.
 
 use iced_x86::{Decoder, DecoderError, DecoderOptions, Mnemonic};
 
-/// So much of the code before a place is read.
+/// The number of code bytes to decode before an address.
 pub(crate) const LOOKBEHIND_BYTES: usize = 128;
 
-/// One of so many bytes begins an instruction.
+/// The maximum length of an x86 instruction. Any run of this many bytes contains the start of an instruction.
 const MAX_INSTRUCTION_BYTES: usize = 15;
 
-/// Whether this code ends with a whole call, or as a function does, from whichever of its first bytes it is read.
+/// Returns whether `code` ends with a complete call instruction or with the end of a function, for every valid starting
+/// offset.
 pub(crate) fn ends_with_call_or_function(code: &[u8; LOOKBEHIND_BYTES]) -> bool {
     use Mnemonic::{Call, Hlt, Int3, Jmp, Nop, Ret, Ud2};
     let mut last_mnemonics = (0..MAX_INSTRUCTION_BYTES).filter_map(|offset| last_mnemonic(&code[offset..])).peekable();
@@ -19,7 +21,8 @@ pub(crate) fn ends_with_call_or_function(code: &[u8; LOOKBEHIND_BYTES]) -> bool 
         && last_mnemonics.all(|mnemonic| matches!(mnemonic, Call | Hlt | Int3 | Jmp | Nop | Ret | Ud2))
 }
 
-/// `INVALID` if the last instruction is not whole, and `None` if this is no code.
+/// Returns the mnemonic of the last instruction. Returns `INVALID` if that instruction is incomplete, and `None` if the
+/// bytes are not valid code.
 fn last_mnemonic(code: &[u8]) -> Option<Mnemonic> {
     let (mut decoder, mut last) = (Decoder::new(64, code, DecoderOptions::NONE), None);
     while decoder.can_decode() {

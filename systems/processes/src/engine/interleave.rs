@@ -1,11 +1,11 @@
-//! Threads in another order: which of a node's threads runs next is drawn, and now and then one is held up in the middle of its work
-//! while the others go on.
+//! Randomizes the scheduling of a node's threads, and occasionally delays one thread while the others keep running.
 //!
-//! A bug between threads shows when one stands still at the wrong place. Few such places are enough: with random priorities that change
-//! seldom, a bug that needs few changes shows with a probability that is known (Burckhardt et al. 2010, "A Randomized Scheduler with
-//! Probabilistic Guarantees of Finding Bugs"). Most places lie between two system calls. There a thread is followed: from where a function
-//! of the program begins or goes on, instruction by instruction, but for what libraries do. All of it is drawn from one number, so that a
-//! run repeats.
+//! A concurrency bug appears when a thread is delayed at the wrong point, and a few such points are enough. With random
+//! priorities that rarely change, a bug that needs few changes appears with a known probability (Burckhardt et al.
+//! 2010, "A Randomized Scheduler with Probabilistic Guarantees of Finding Bugs").
+//!
+//! Most of these points lie between system calls. To reach them, the engine single-steps a thread from a function entry
+//! or return address, skipping library code. All choices derive from one seed, so runs are reproducible.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -25,57 +25,58 @@ use crate::engine::tasks::{ResumeAction, ThreadId, Wait};
 use crate::error::Error;
 use crate::program::NodeId;
 
-/// How many system calls of a node lie between two changes, on average: from the first power of two to the second.
+/// The range of the average number of system calls between two scheduling changes, as powers of two.
 const CHANGE_INTERVAL_LOG2_RANGE: [u32; 2] = [1, 10];
 
-/// A thread is held up for a microsecond at least, and for so many times as long at most, as a power of two: a tenth of a second.
+/// The maximum delay of a thread in microseconds, as a power of two. Delays range from a microsecond to about 0.1
+/// seconds.
 const MAX_DELAY_LOG2: u32 = 16;
 
-/// So many instructions of a thread are followed: each costs two changes of context.
+/// The maximum number of instructions to single-step a thread at a time. Each step costs two context switches.
 const MAX_STEPS_PER_THREAD: u32 = 400;
 
-/// And so many of a node.
+/// The maximum total number of instructions to single-step on a node.
 const MAX_STEPS_PER_NODE: u32 = 5000;
 
-/// So many instructions lie between two places at which a thread is held up at most, as a power of two.
+/// The maximum number of instructions between two delays of a thread, as a power of two.
 const MAX_DELAY_GAP_LOG2: u32 = 8;
 
-/// How a node's threads are run in another order than that of their turns.
+/// The state of a node's randomized thread scheduler.
 #[derive(Debug)]
 pub(crate) struct Interleaving {
     rng: ChaCha8Rng,
-    /// Those with the largest number run first. A thread that nobody has seen yet has none.
+    /// Thread priorities. The highest priority runs first. A thread gets its priority when the scheduler first sees it.
     priorities: BTreeMap<ThreadId, i64>,
-    /// The smallest that was given.
+    /// The lowest priority assigned so far.
     lowest_priority: i64,
-    /// How many system calls lie between two changes on average, as a power of two.
+    /// The average number of system calls between two scheduling changes, as a power of two.
     change_interval_log2: u32,
-    /// How many there are until the next one.
+    /// The number of system calls until the next scheduling change.
     calls_until_change: u32,
     stepped_threads: BTreeMap<ThreadId, SteppedThread>,
-    /// How many instructions can still be followed.
+    /// The node's remaining budget of single steps.
     steps_left: u32,
-    /// How often threads were held up.
+    /// The number of times that a thread was delayed.
     delay_count: u64,
 }
 
-/// A thread that is followed.
+/// A thread that is being single-stepped.
 #[derive(Clone, Debug)]
 struct SteppedThread {
     code: Rc<ProgramCode>,
-    /// For so many more instructions.
+    /// The number of instructions left to single-step.
     steps_left: u32,
-    /// It is held up after so many.
+    /// The number of instructions until the thread's next delay.
     steps_until_delay: u32,
 }
 
-/// What becomes of a thread that was to make a system call.
+/// A scheduling change for a thread that is about to make a system call.
 enum SchedulingChange {
-    /// Others run first.
+    /// Lower the thread's priority, so that other threads run first.
     Yield,
-    /// It is held up before the call.
+    /// Delay the thread before the call.
     Delay,
-    /// It is followed when a function that it is in goes on.
+    /// Single-step the thread once it returns to a function on its stack.
     SingleStep,
 }
 
@@ -102,19 +103,21 @@ impl Interleaving {
         self.rng.next_u32() % bound
     }
 
-    /// A number up to twice this power of two: short and long ones are equally likely.
+    /// Returns a random number from 1 up to, but not including, twice 2^`max_log2`. Each power-of-two range is equally
+    /// likely.
     fn random_log_uniform(&mut self, max_log2: u32) -> u32 {
         let power = 1 << self.random_below(max_log2 + 1);
         power + self.random_below(power)
     }
 
-    /// The thread runs only when no other of its node can.
+    /// Gives a thread the lowest priority, so that it runs only when no other thread on its node can.
     fn deprioritize(&mut self, thread: ThreadId) {
         self.lowest_priority -= 1;
         self.priorities.insert(thread, self.lowest_priority);
     }
 
-    /// Whether a change is due at this call, and which. Where threads begin or wait for one another more is at stake.
+    /// Returns the scheduling change to make at this call, if any. Changes are more likely at `clone` and `futex`,
+    /// where threads start and synchronize.
     fn next_change(&mut self, call: S) -> Option<SchedulingChange> {
         if matches!(call, S::clone | S::clone3) && self.random_below(4) > 0 {
             return Some(SchedulingChange::SingleStep);
@@ -144,7 +147,7 @@ impl Interleaving {
         }
     }
 
-    /// A followed thread has done one more instruction. Whether it is held up now.
+    /// Records that a thread has executed one more instruction. Returns whether the thread should be delayed now.
     fn record_step(&mut self, thread: ThreadId) -> bool {
         let next_delay_gap = self.random_log_uniform(MAX_DELAY_GAP_LOG2);
         let Some(stepped_thread) = self.stepped_threads.get_mut(&thread) else { return false };
@@ -163,7 +166,7 @@ impl Interleaving {
         should_delay
     }
 
-    /// For how long a thread is held up now.
+    /// Counts a delay and returns its random duration.
     fn next_delay(&mut self) -> Duration {
         self.delay_count += 1;
         Duration::from_micros(u64::from(self.random_log_uniform(MAX_DELAY_LOG2)))
@@ -171,8 +174,9 @@ impl Interleaving {
 }
 
 impl Engine {
-    /// Runs a node's threads in an order that is drawn from this number, and holds single ones up; `None` ends that. A right program does
-    /// not notice: a kernel may do the same.
+    /// Schedules a node's threads in a random order derived from the given seed, and occasionally delays individual
+    /// threads. `None` restores normal scheduling. A correct program is unaffected, because a real kernel may do the
+    /// same.
     pub fn interleave(&mut self, node: NodeId, seed: Option<u64>) -> Result<(), Error> {
         let node_processes: Vec<_> =
             self.tasks.processes.iter().filter(|(_, process)| process.node == node).map(|(&id, _)| id).collect();
@@ -182,12 +186,13 @@ impl Engine {
         Ok(())
     }
 
-    /// How often threads of a node were held up since the last call.
+    /// Returns the number of times that a node's threads were delayed since the last call.
     pub fn take_thread_delay_count(&mut self, node: NodeId) -> u64 {
         self.nodes[node.0].interleaving.as_mut().map_or(0, |interleaving| std::mem::take(&mut interleaving.delay_count))
     }
 
-    /// The thread that runs in the place of the one whose turn it is.
+    /// Returns the thread to run in place of `scheduled`, which is the highest-priority runnable thread on the same
+    /// node. Returns `scheduled` if interleaving is off.
     pub(crate) fn pick_interleaved_thread(&mut self, scheduled: ThreadId) -> Result<ThreadId, Error> {
         let node = self.tasks.threads[&scheduled].node;
         if self.nodes[node.0].interleaving.is_none() {
@@ -211,7 +216,8 @@ impl Engine {
         Ok(highest_priority)
     }
 
-    /// Many threads do all their work without a system call.
+    /// Sets a breakpoint at a new thread's start function, because many threads do all their work without a system
+    /// call.
     fn step_from_thread_start(&mut self, id: ThreadId) -> Result<(), Error> {
         let (tid, process) = (self.tasks.threads[&id].tid, self.tasks.threads[&id].process);
         let Ok(registers) = ptrace::getregs(tid) else { return Ok(()) };
@@ -221,7 +227,7 @@ impl Engine {
         }
     }
 
-    /// A thread waits for others by a loop: they must run before it does.
+    /// Lowers the priority of a thread that is spinning, so that the threads it waits for run first.
     pub(crate) fn deprioritize_thread(&mut self, id: ThreadId) {
         let node = self.tasks.threads[&id].node;
         if let Some(interleaving) = &mut self.nodes[node.0].interleaving {
@@ -229,7 +235,8 @@ impl Engine {
         }
     }
 
-    /// Whether the thread does not make its call now, since others run first.
+    /// Applies a scheduling change if one is due. Returns whether the call is postponed so that other threads run
+    /// first.
     pub(crate) fn maybe_delay_call(&mut self, call: &Call) -> Result<bool, Error> {
         if is_fork_or_exec(call) {
             self.remove_breakpoints(|process| process == call.process)?;
@@ -247,7 +254,7 @@ impl Engine {
                 self.block_thread(call.thread, Wait::Throttled, Some(deadline));
                 Ok(true)
             }
-            // The child would have the breakpoint in its copy, and die of it.
+            // A forked child would inherit the breakpoint and be killed by it.
             Some(SchedulingChange::SingleStep) if is_fork_or_exec(call) => Ok(false),
             Some(SchedulingChange::SingleStep) => {
                 let frame_index = interleaving.random_below(4) as usize;
@@ -260,13 +267,14 @@ impl Engine {
         }
     }
 
-    /// Whether a thread goes on by single instructions.
+    /// Returns whether a thread is being single-stepped.
     pub(crate) fn is_single_stepping(&self, id: ThreadId) -> bool {
         let interleaving = self.nodes[self.tasks.threads[&id].node.0].interleaving.as_ref();
         interleaving.is_some_and(|interleaving| interleaving.stepped_threads.contains_key(&id))
     }
 
-    /// A thread was trapped. Says whether it goes on; `None` if the trap is the program's own.
+    /// Handles a `SIGTRAP`. Returns whether the thread can keep running, or `None` if the program caused the trap
+    /// itself.
     pub(crate) fn handle_interleaving_trap(&mut self, id: ThreadId) -> Result<Option<bool>, Error> {
         let (node, tid) = (self.tasks.threads[&id].node, self.tasks.threads[&id].tid);
         if self.nodes[node.0].interleaving.is_none() {
@@ -287,14 +295,15 @@ impl Engine {
             return Ok(Some(true));
         }
         let deadline = self.time.now() + interleaving.next_delay();
-        // Who comes by meanwhile is followed from here: two that are in the middle of the same are what shows a race.
+        // Single-step any other thread that reaches this address during the delay, because races appear when two
+        // threads are in the same code.
         self.set_breakpoint(self.tasks.threads[&id].process, tid, registers.rip)?;
         self.block_thread(id, Wait::Retry, Some(deadline));
         Ok(Some(false))
     }
 
-    /// A followed thread has called a function of a library, which may be that of a lock: it is followed again when that returns. Says
-    /// whether it goes on now.
+    /// Handles a single-stepped thread that has entered a library function, such as a lock. Stepping resumes when the
+    /// function returns. Returns whether the thread can keep running now.
     fn step_over_library_call(
         &mut self,
         id: ThreadId,
@@ -317,7 +326,8 @@ impl Engine {
     }
 }
 
-/// Whether another program takes the place of this one, or a child gets a copy of its memory; threads share it.
+/// Returns whether the call replaces the program or gives a child a copy of its memory. New threads share memory, so
+/// they do not count.
 fn is_fork_or_exec(call: &Call) -> bool {
     let flags = match call.number {
         S::fork | S::execve => return true,

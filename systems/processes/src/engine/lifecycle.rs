@@ -1,4 +1,4 @@
-//! Threads and processes that begin, start another program, or end.
+//! Handles the lifecycle of threads and processes: clone, fork, exec and exit.
 
 use std::cell::OnceCell;
 use std::fs;
@@ -18,7 +18,7 @@ use crate::error::Error;
 use crate::event::Event;
 
 impl Engine {
-    /// A thread made another one, or starts a program. Says whether it goes on.
+    /// Handles a ptrace event stop for clone, fork, vfork or exec. Returns whether the thread can keep running.
     pub(crate) fn handle_ptrace_event(&mut self, id: ThreadId, event: i32) -> Result<bool, Error> {
         match event {
             libc::PTRACE_EVENT_EXEC => self.handle_exec_event(id).map(|()| true),
@@ -32,10 +32,12 @@ impl Engine {
         }
     }
 
+    /// Registers the thread or process that thread `id` has just created, and returns the new thread's process.
     fn register_child(&mut self, id: ThreadId) -> Result<ProcessId, Error> {
         let parent = &self.tasks.threads[&id];
         let (tid, node, parent_process, entry) = (parent.tid, parent.node, parent.process, parent.entry_registers);
         let child = event_tid(tid)?;
+        // The child's initial stop may have been reported before the parent's event.
         if !self.tasks.take_early_stop(child) {
             sys::wait(Some(child)).map_err(Error::system("waiting for a new thread"))?;
         }
@@ -57,7 +59,7 @@ impl Engine {
         *child_slot = Some(virtual_tid);
         let (thread, tid_addresses) = (*thread, [(tid, *parent_number), (child, *child_number)]);
         for (target_tid, address) in tid_addresses.into_iter().filter(|&(_, address)| address != 0) {
-            // An address that is wrong was wrong for the kernel too.
+            // Ignore a bad address, because the kernel's own write to it failed too.
             let _ = Memory(target_tid).write(address, &virtual_tid.to_le_bytes());
         }
         let process = if thread { parent_process } else { ProcessId(child_id.0) };
@@ -74,12 +76,14 @@ impl Engine {
         Ok(process)
     }
 
-    /// A thread that becomes another program gets the number of its process, and the first thread is gone.
+    /// Handles `execve` by a non-leader thread. The calling thread takes over the leader's thread ID, and the old
+    /// leader disappears.
     pub(crate) fn replace_leader(&mut self, id: ThreadId, leader: ThreadId) {
         let Some(Thread { tid, virtual_tid: number, .. }) = self.remove_exited_thread(leader) else { return };
         self.tasks.renumber_thread(id, tid, number);
     }
 
+    /// Resets the per-program state of a process after `execve`, and prepares the new program to run.
     fn handle_exec_event(&mut self, id: ThreadId) -> Result<(), Error> {
         let Thread { tid, process, .. } = self.tasks.threads[&id];
         let process_state = self.tasks.processes.get_mut(&process).expect("a live thread has a live process");
@@ -106,7 +110,7 @@ impl Engine {
         Ok(())
     }
 
-    /// Whoever lent its memory to this process goes on.
+    /// Resumes the threads that are suspended in `vfork` waiting for `process`.
     fn resume_vfork_parents(&mut self, process: ProcessId) {
         let vfork_parents = self
             .tasks
@@ -118,7 +122,8 @@ impl Engine {
         }
     }
 
-    /// The first thread of a process calls `exit`, and others go on: the kernel tells its end only with theirs.
+    /// Handles `exit` by a thread group leader while other threads keep running. The kernel reports the leader's exit
+    /// only after the other threads have exited, so this polls `/proc` until the leader is a zombie.
     pub(crate) fn handle_leader_exit(&mut self, call: &Call) -> Result<(), Error> {
         self.release_robust_mutexes(call.thread);
         ignore_esrch(sys::resume(call.tid, ResumeMode::Continue, 0))?;
@@ -130,7 +135,7 @@ impl Engine {
         Ok(())
     }
 
-    /// A thread ended, alone or with its process.
+    /// Handles the exit of a thread, either on its own or together with its whole process.
     pub(crate) fn handle_thread_exit(&mut self, id: ThreadId, exit: Exit) -> Result<(), Error> {
         let Some(thread) = self.remove_exited_thread(id) else { return Ok(()) };
         let siblings: Vec<(ThreadId, Pid)> = self
@@ -148,7 +153,7 @@ impl Engine {
             return Ok(());
         }
         let mut exit = exit;
-        // The leader's end comes last.
+        // The kernel reports the leader's exit only after all other threads have been reaped.
         for is_leader_pass in [false, true] {
             for &(id, tid) in siblings.iter().filter(|&&(_, tid)| (tid == leader) == is_leader_pass) {
                 exit = wait_for_exit(tid)?;
@@ -169,7 +174,7 @@ impl Engine {
         self.signals.remove_io_owner(id);
         self.resume_vfork_parents(id);
         self.reparent_children(id, &process);
-        // Who ignores the signal has no zombies.
+        // A parent that ignores `SIGCHLD` has no zombie children.
         if let Some(parent) = process.parent
             && let Some(parent_state) = self.tasks.processes.get_mut(&parent)
         {
@@ -186,7 +191,7 @@ impl Engine {
         }
     }
 
-    /// Its children get another parent, and so do those that it did not wait for.
+    /// Reparents the live and zombie children of an exited process to the nearest subreaper, if there is one.
     fn reparent_children(&mut self, id: ProcessId, process: &Process) {
         let mut subreaper = process.parent;
         while let Some(ancestor) = subreaper.filter(|ancestor| !self.tasks.processes[ancestor].is_subreaper) {
@@ -202,7 +207,8 @@ impl Engine {
         }
     }
 
-    /// The program ended that was started on a node. If it went to the background, its daemon is what runs there from now on.
+    /// Handles the exit of a node's main process. If the process daemonized, the daemon becomes the node's main
+    /// process.
     fn handle_main_exit(&mut self, process: &Process, exit: Exit) {
         let is_daemon =
             |other: &Process| other.node == process.node && other.parent.is_none() && other.session != process.session;
@@ -220,7 +226,7 @@ impl Engine {
         self.events.push(Event::Exited { node: process.node, status });
     }
 
-    /// Kills all that runs on a node.
+    /// Kills and reaps every process that matches the predicate.
     pub(crate) fn kill_all(&mut self, should_kill: impl Fn(&Process) -> bool) -> Result<(), Error> {
         let victims: Vec<(ProcessId, Pid)> = self
             .tasks
@@ -252,7 +258,7 @@ impl Engine {
     }
 }
 
-/// Waits for the end of a thread that is being killed.
+/// Waits for a thread that is being killed to exit.
 fn wait_for_exit(tid: Pid) -> Result<Exit, Error> {
     loop {
         match sys::wait(Some(tid)) {

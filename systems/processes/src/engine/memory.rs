@@ -1,4 +1,4 @@
-//! The memory of a traced process, by the addresses that it names.
+//! Reads and writes the memory of a traced process.
 
 use std::io::{IoSlice, IoSliceMut};
 use std::time::Duration;
@@ -7,12 +7,12 @@ use nix::errno::Errno;
 use nix::sys::uio::{RemoteIoVec, process_vm_readv, process_vm_writev};
 use nix::unistd::Pid;
 
-/// The memory of the process that this thread belongs to.
+/// The address space of the process that contains the given thread.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Memory(pub(crate) Pid);
 
 impl Memory {
-    /// All bytes from `address`, or an error.
+    /// Fills `bytes` from `address`. Fails if any byte is unreadable.
     pub(crate) fn read_exact(self, address: u64, bytes: &mut [u8]) -> Result<(), Errno> {
         let remote_iov = [RemoteIoVec { base: address as usize, len: bytes.len() }];
         let length = bytes.len();
@@ -37,7 +37,7 @@ impl Memory {
         self.read(address).map(u64::from_le_bytes)
     }
 
-    /// Two words that follow one another, by one system call.
+    /// Reads two consecutive 64-bit words with a single system call.
     fn read_u64_pair(self, address: u64) -> Result<(u64, u64), Errno> {
         let pair = u128::from_le_bytes(self.read(address)?);
         Ok((pair as u64, (pair >> 64) as u64))
@@ -47,7 +47,8 @@ impl Memory {
         self.read(address).map(u32::from_le_bytes)
     }
 
-    /// The text that ends with a zero, or its first 4096 bytes. Read in pieces: it may end where the memory does.
+    /// Reads a NUL-terminated string, up to about 4096 bytes. It is read in aligned chunks, because it may end just
+    /// before unmapped memory.
     pub(crate) fn read_c_string(self, address: u64) -> Result<Vec<u8>, Errno> {
         let mut text = Vec::new();
         while text.len() < 4096 {
@@ -74,7 +75,7 @@ impl Memory {
         self.write(address, &bytes)
     }
 
-    /// A `read_timespec`. One that is negative is over, as zero is.
+    /// Reads a `read_timespec`. A negative time has already passed, so it is returned as zero.
     pub(crate) fn read_timespec(self, address: u64) -> Result<Duration, Errno> {
         let (seconds, nanoseconds) = self.read_u64_pair(address)?;
         if nanoseconds >= 1_000_000_000 {
@@ -83,7 +84,7 @@ impl Memory {
         Ok(u64::try_from(seconds as i64).map_or(Duration::ZERO, |seconds| Duration::new(seconds, nanoseconds as u32)))
     }
 
-    /// A `read_timeval`.
+    /// Reads a `read_timeval`. A negative time is returned as zero.
     pub(crate) fn read_timeval(self, address: u64) -> Result<Duration, Errno> {
         let (seconds, microseconds) = self.read_u64_pair(address)?;
         if microseconds >= 1_000_000 {

@@ -1,4 +1,4 @@
-//! The engine: nodes, what runs on them, and the time.
+//! The engine, which runs the programs of a cluster under ptrace in virtual time.
 //!
 //! [`Engine`] consists of subsystems that own their state. Code that needs several subsystems, such as a system call
 //! handler, is a method of `Engine`.
@@ -17,28 +17,29 @@
 //! | [`EventLog`], [`OutputCounters`] | Unreported events, the run's digest and the output limits |
 //! | [`Watchdog`] | The thread that interrupts or kills programs that exceed their limits |
 //!
-//! | part | file |
+//! | Topic | Modules |
 //! |---|---|
-//! | threads in another order, held up at drawn places | `interleave`, `breakpoints`, `program_code`, `instructions` |
-//! | who runs, one thread's turn with its system calls, and threads that wait by spinning | `scheduler`, `turn`, `entry`, `approval`, `spinning`, `endless_loops`, `taint` |
-//! | what becomes of each system call | the table in `routes`, and one file for each family |
-//! | calls that need no stop | `direct` |
-//! | reading, writing and waiting for descriptors | `transfer`, `partial`, `poll` |
-//! | clocks, sleep, alarms | `clock`, `time`, `timers`, `event_files` |
-//! | futexes, and mutexes that know their owner | `futex`, `robust_futex` |
-//! | random numbers | `random` |
+//! | Randomized thread scheduling | `interleave`, `breakpoints`, `program_code`, `instructions` |
+//! | Scheduling and running a thread's turn | `scheduler`, `turn`, `entry`, `approval` |
+//! | Detecting spin loops | `spinning`, `endless_loops`, `taint` |
+//! | System call dispatch | The table in `routes`, and one module for each family of calls |
+//! | System calls that skip the ptrace stop | `direct` |
+//! | Reading, writing and polling descriptors | `transfer`, `partial`, `poll` |
+//! | Clocks, sleeps and timers | `clock`, `time`, `timers`, `event_files` |
+//! | Futexes, and robust and priority-inheritance mutexes | `futex`, `robust_futex` |
+//! | Random numbers | `random` |
 //! | TCP | `sockets`, `connections`, `opening`, `sending`, `reset` |
-//! | files, and what a loss of power leaves of them | `files`, `disk` |
-//! | the private file system of each node | `vfs`, `paths` |
-//! | files of the system, such as those in `/proc` | `system_files`, `process_files`, `network_files` |
-//! | standard input and output | `stdio`, `output`, `floods`, `terminals` |
-//! | signals, and who takes them | `signals`, `delivery`, `siginfo`, `signalfd` |
-//! | programs that lock themselves up | `seccomp`, `filters` |
-//! | scripts | `scripts` |
-//! | process numbers, groups, waits for children | `identity`, `children` |
-//! | System V semaphores and queues | `ipc` |
-//! | what depends on the processor | `processor` |
-//! | every `unsafe` | `sys` |
+//! | Files and power loss | `files`, `disk` |
+//! | Each node's private file system | `vfs`, `paths` |
+//! | Generated system files, such as those in `/proc` | `system_files`, `process_files`, `network_files` |
+//! | Standard input and output | `stdio`, `output`, `floods`, `terminals` |
+//! | Signals and their delivery | `signals`, `delivery`, `siginfo`, `signalfd` |
+//! | Programs that install seccomp filters | `seccomp`, `filters` |
+//! | Interpreter scripts | `scripts` |
+//! | Process IDs, process groups and waiting for children | `identity`, `children` |
+//! | System V IPC | `ipc` |
+//! | Architecture-specific code | `processor` |
+//! | All `unsafe` code | `sys` |
 
 mod approval;
 mod breakpoints;
@@ -150,12 +151,17 @@ use crate::program::{Bounds, Machine, NodeId};
 
 /// A cluster of real programs that the caller steps through virtual time.
 ///
-/// The order of use is always the same: [`run`](Engine::run) until all threads wait, answer the [events](Event) as the network sees
-/// fit, and when there is nothing more to say, [advance](Engine::advance_to) to the next thing that happens:
-/// [`next_timer`](Engine::next_timer), or a delivery of the network's own. Programs end with the engine, or with its thread.
+/// The caller repeats three steps:
 ///
-/// It stays on one thread, since the kernel lets only the thread that traces a program do so. That thread should have no other
-/// children while the engine runs.
+/// 1. Call [`run`](Engine::run), which returns when all threads are blocked.
+/// 2. Respond to the [events](Event) according to the simulated network.
+/// 3. When nothing is left to do, [advance](Engine::advance_to) to [`next_timer`](Engine::next_timer) or to the
+///    network's next delivery, whichever is earlier.
+///
+/// Programs are killed when the engine is dropped or its thread exits.
+///
+/// The engine must stay on one thread, because ptrace ties each tracee to the thread that attached to it. That thread
+/// should have no other child processes while the engine runs.
 #[derive(Debug)]
 pub struct Engine {
     // The configuration of the run.
@@ -166,7 +172,7 @@ pub struct Engine {
     pub(crate) dir: PathBuf,
     /// The resource limits. A program that exceeds a limit ends the run.
     pub(crate) bounds: Bounds,
-    /// Each call of a program stops, which tests compare with.
+    /// Whether direct calls are disabled, so that every system call traps. Tests use this as a baseline.
     pub(crate) direct_calls_disabled: bool,
     /// The system call handlers, indexed by system call number.
     routes: Vec<Option<Handler>>,
@@ -191,12 +197,12 @@ pub struct Engine {
     pub(crate) watchdog: Watchdog,
     // Created after `watchdog`, so that the watchdog's thread does not share a CPU with a spinning program.
     _placement: CpuPin,
-    /// The kernel ties what is traced to the thread.
+    /// Makes the engine `!Send`, because ptrace ties each tracee to one thread.
     _not_send: PhantomData<*const ()>,
 }
 
 impl Engine {
-    /// A cluster without nodes whose files are below `dir`. Equal seeds make equal runs.
+    /// Creates a cluster with no nodes that stores its files under `dir`. The same seed always produces the same run.
     pub fn new(seed: u64, dir: &Path, bounds: Bounds) -> Result<Engine, Error> {
         sys::raise_descriptor_limit();
         fs::create_dir_all(dir).map_err(Error::system("creating the cluster's directory"))?;
@@ -225,7 +231,7 @@ impl Engine {
         })
     }
 
-    /// Adds a machine, on which nothing runs yet. Its files are in the folder of its name.
+    /// Adds a node with no running programs. Its files are stored in a subdirectory named after the machine.
     pub fn add_node(&mut self, machine: Machine) -> Result<NodeId, Error> {
         let node = NodeId(self.nodes.len());
         let dir = self.dir.join(&machine.name);
@@ -238,8 +244,10 @@ impl Engine {
         Ok(node)
     }
 
-    /// Sets what the clocks of all machines show when the run begins, as the time since the epoch; a day in November 2023 if this isn't
-    /// called. Call it before the first start: runs are equal if their dates are.
+    /// Sets the wall-clock time of all nodes at the start of the run, as the time since the Unix epoch. The default is
+    /// a day in November 2023.
+    ///
+    /// Call this before starting any program. Two runs are identical only if they use the same date.
     pub fn set_date(&mut self, since_epoch: Duration) {
         self.time.set_date(since_epoch);
         for node in &mut self.nodes {
@@ -248,27 +256,29 @@ impl Engine {
         }
     }
 
-    /// The time since the cluster began.
+    /// Returns the virtual time since the start of the run.
     pub fn now(&self) -> Duration {
         self.time.now()
     }
 
-    /// A digest of all [events](Event) so far, with their times: runs that were equal have equal digests, in any process of one build.
+    /// Returns a digest of all [events](Event) so far and their times. Identical runs have the same digest in any
+    /// process of the same build.
     pub fn digest(&self) -> u64 {
         self.events.digest()
     }
 
-    /// The folder in which a node's programs start.
+    /// Returns the directory in which a node's programs start.
     pub fn node_dir(&self, node: NodeId) -> &Path {
         &self.nodes[node.0].dir
     }
 
-    /// Whether the program that was started on a node still runs.
+    /// Returns whether a node's main program is still running.
     pub fn is_running(&self, node: NodeId) -> bool {
         self.nodes[node.0].main.is_some()
     }
 
-    /// Whether a node's programs did anything since this was last asked: if not, they logged nothing either.
+    /// Returns whether any of a node's programs has run since the last call. If none has, the node's log is unchanged
+    /// too.
     pub fn take_ran(&mut self, node: NodeId) -> bool {
         std::mem::take(&mut self.nodes[node.0].has_run)
     }
@@ -290,7 +300,7 @@ impl Engine {
         Error::Excess { node, program, excess }
     }
 
-    /// Ends the run if a node has too many threads.
+    /// Returns an error if a node has exceeded its thread limit.
     pub(crate) fn check_threads(&self, node: NodeId, process: ProcessId) -> Result<(), Error> {
         let max_threads = self.bounds.threads;
         if self.tasks.node_threads(node).count() > max_threads {
@@ -299,7 +309,7 @@ impl Engine {
         Ok(())
     }
 
-    /// Ends the run if the watchdog killed somebody.
+    /// Returns an error if the watchdog has killed a program.
     pub(crate) fn check_watchdog(&self) -> Result<(), Error> {
         match self.watchdog.take_violation() {
             None => Ok(()),
@@ -310,7 +320,7 @@ impl Engine {
         }
     }
 
-    /// A program ended in the middle of a call that it made for the engine.
+    /// Returns the error for a program that died during an injected system call.
     pub(crate) fn died_in_call(&self, call: &Call) -> CallError {
         let _ = call;
         match self.check_watchdog() {
@@ -322,7 +332,7 @@ impl Engine {
 
 impl Drop for Engine {
     fn drop(&mut self) {
-        // What is left dies with this thread.
+        // If this fails, the remaining programs are killed when this thread exits.
         let _ = self.kill_all(|_| true);
     }
 }

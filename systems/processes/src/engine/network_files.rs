@@ -1,5 +1,5 @@
-//! What `/proc/net` shows: the sockets of the node by the inodes that programs know, which `ss`, `netstat` and `lsof` look for, and its
-//! interfaces.
+//! Generates the files in `/proc/net`, which list a node's sockets and interfaces. Sockets appear with their virtual
+//! inodes, which `ss`, `netstat` and `lsof` rely on.
 
 use std::fmt::Write;
 use std::net::{IpAddr, SocketAddr};
@@ -10,7 +10,7 @@ use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::sockets::addresses::Family;
 use crate::engine::sockets::ports::{Role, Socket};
 
-/// The states of a connection in these files.
+/// The socket state codes that these files use.
 const ESTABLISHED: u8 = 1;
 const CLOSED: u8 = 7;
 const LISTEN: u8 = 10;
@@ -19,7 +19,7 @@ const TCP_HEADER: &str =
     "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n";
 const UDP_HEADER: &str = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode ref pointer drops\n";
 
-/// What is the same on every machine.
+/// The files whose contents are the same on every node.
 const STATIC_FILES: [(&str, &str); 9] = [
     ("unix", "Num       RefCount Protocol Flags    Type St Inode Path\n"),
     ("netlink", "sk               Eth Pid        Groups   Rmem     Wmem     Dump  Locks    Drops    Inode\n"),
@@ -42,7 +42,7 @@ const ROUTES: &str = "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\t
     eth0\t0000000A\t00000000\t0001\t0\t0\t0\t000000FF\t0\t0\t0\n";
 
 impl Engine {
-    /// The content of this file in `/proc/net`; an empty one for what the machine has nothing to tell of.
+    /// Returns the contents of the named file in `/proc/net`, or an empty string for an unknown file.
     pub(crate) fn network_file(&mut self, call: &Call, name: &str) -> String {
         let (is_udp, family) = match name {
             "tcp" => (false, Family::V4),
@@ -69,7 +69,7 @@ impl Engine {
             let state = match (remote, socket.is_listening) {
                 (Some(_), _) => ESTABLISHED,
                 (None, true) => LISTEN,
-                // One of TCP that neither listens nor is connected is in no list.
+                // A TCP socket that is neither listening nor connected is not listed.
                 (None, false) => Some(CLOSED).filter(|_| is_udp && local.port() > 0)?,
             };
             Some((inode, local, remote.unwrap_or(family.unspecified()), state))
@@ -90,7 +90,7 @@ impl Engine {
     }
 }
 
-/// An address as these files have it: words in the order of this machine.
+/// Formats an address as these files do, in hexadecimal 32-bit words with native byte order.
 fn format_hex_address(family: Family, address: SocketAddr) -> String {
     let bytes = match (family, address.ip()) {
         (Family::V4, IpAddr::V4(ip)) => ip.octets().to_vec(),

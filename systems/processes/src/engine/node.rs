@@ -1,4 +1,4 @@
-//! A machine of the cluster.
+//! The state of one simulated machine.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -17,7 +17,7 @@ use crate::engine::tasks::ProcessId;
 use crate::engine::vfs::FileSystem;
 use crate::program::Machine;
 
-/// A machine, which outlives what runs on it.
+/// A simulated machine. It outlives the processes that run on it.
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) machine: Machine,
@@ -27,38 +27,39 @@ pub(crate) struct Node {
     pub(crate) clock: Clock,
     pub(crate) disk: Disk,
     pub(crate) ipc: Ipc,
-    /// The file to which the engine lets programs write their errors.
+    /// The inode of the log file that captures the programs' standard error.
     pub(crate) log_inode: u64,
     pub(crate) rng: ChaCha8Rng,
     pub(crate) start_count: u64,
-    /// The process that was started, while it lives.
+    /// The node's main process, while it is running.
     pub(crate) main: Option<ProcessId>,
-    /// The numbers by which programs knew them.
+    /// The virtual PID of each exited process, by host PID.
     pub(crate) exited_pids: BTreeMap<i32, i32>,
     pub(crate) paused: bool,
-    /// Something happened that may have made descriptors ready.
+    /// Whether something has happened that may have made a descriptor ready.
     pub(crate) may_be_ready: bool,
-    /// One of its threads had a turn since [`Engine::take_ran`](crate::Engine::take_ran) was asked.
+    /// Whether any thread has run since the last call to [`Engine::take_ran`](crate::Engine::take_ran).
     pub(crate) has_run: bool,
-    /// The number of its youngest thread.
+    /// The most recently assigned virtual thread ID.
     pub(crate) last_tid: i32,
-    /// The next port that a connection gets which a program opens.
+    /// The ephemeral port for the next outgoing connection.
     pub(crate) next_port: u16,
-    /// The system calls since time last passed.
+    /// The number of system calls since virtual time last advanced.
     pub(crate) calls_this_instant: u32,
     pub(crate) direct_budget: DirectCallBudget,
     pub(crate) written_bytes: u64,
     pub(crate) lacks: Vec<&'static str>,
     pub(crate) talk: Option<StdioPipes>,
-    /// Its threads run in another order than that of their turns.
+    /// The randomized scheduler, if thread interleaving is enabled.
     pub(crate) interleaving: Option<Interleaving>,
-    /// How often each system call was made, by its number.
+    /// The number of times that each system call was made, indexed by system call number.
     pub(crate) call_counts: Vec<u64>,
 }
 
 impl Node {
     pub(crate) fn new(machine: Machine, dir: PathBuf, files: FileSystem, clock: Clock, mut rng: ChaCha8Rng) -> Node {
-        // Where all nodes count from 1, programs that draw from their number draw the same.
+        // Start at a random ID. Otherwise, programs that seed an RNG from their PID would get the same seed on every
+        // node.
         let last_tid = 100 + (rng.next_u32() % 20_000) as i32;
         Node {
             machine,
@@ -88,7 +89,7 @@ impl Node {
         }
     }
 
-    /// The next port for a connection that a program opens.
+    /// Allocates the ephemeral port for an outgoing connection.
     pub(crate) fn take_port(&mut self) -> u16 {
         let port = self.next_port;
         self.next_port = if port == 60999 { 32768 } else { port + 1 };

@@ -1,4 +1,4 @@
-//! How connections come about: a program opens one, and another accepts it.
+//! Establishes connections: one program connects, and another accepts.
 
 use std::io::{self, Read};
 use std::net::{SocketAddr, SocketAddrV4};
@@ -18,11 +18,12 @@ use crate::error::Error;
 use crate::event::{End, Refusal};
 use crate::program::NodeId;
 
-/// More than a quarter of any send buffer: then the kernel does not call a socket writable.
+/// The number of filler bytes to queue on a connecting socket. This exceeds a quarter of any send buffer, so the kernel
+/// does not report the socket as writable.
 const FILLER_BYTES: usize = 64 << 10;
 
 impl Sockets {
-    /// A program opens a connection on the socket of which this is a copy.
+    /// Starts an outgoing connection on a program's socket. `copy` is the engine's copy of that socket.
     pub(crate) fn start_connect(
         &mut self,
         copy: &OwnedFd,
@@ -40,7 +41,7 @@ impl Sockets {
         Ok(end)
     }
 
-    /// The engine's end of a socket of which this is a copy.
+    /// Connects a program's socket to the engine through `copy`, and returns the engine's end.
     pub(crate) fn connect_to_hub(&self, copy: &OwnedFd) -> Result<UnixStream, Errno> {
         let hub = UnixAddr::new_abstract(format!("{}/hub", self.prefix).as_bytes())?;
         connect(copy.as_raw_fd(), &hub)?;
@@ -58,7 +59,7 @@ impl Sockets {
 }
 
 impl Engine {
-    /// The connection that a program opened stands.
+    /// Completes a program's outgoing connection.
     pub fn connected(&mut self, end: End) -> Result<(), Error> {
         let Some(connection) = self.sockets.ends.get_mut(&end) else { return Ok(()) };
         let (State::Connecting(filler_bytes), Some(engine_stream)) = (connection.state, &mut connection.engine_stream)
@@ -73,7 +74,7 @@ impl Engine {
         Ok(())
     }
 
-    /// The connection that a program opened did not come about. To one that stood already this does nothing.
+    /// Fails a program's outgoing connection. Does nothing if the connection is already established.
     pub fn refuse(&mut self, end: End, reason: Refusal) {
         let Some(connection) = self.sockets.ends.get_mut(&end) else { return };
         let error = match reason {
@@ -106,24 +107,27 @@ impl Engine {
             connection.connect_reported = true;
             connection.error = None;
         }
-        // What `connect` says is said.
+        // `connect` reports the result, so clear the socket's pending `SO_ERROR`.
         let _ = copy.map(|copy| getsockopt(&copy, SocketError));
         self.wake(id, ResumeAction::Return(result));
     }
 
-    /// Opens a connection to a program that listens on `port`, from somebody at `from`: for one that a program opened, the address in
-    /// [`Event::Dials`](crate::Event::Dials), by which the engine knows that the two belong together, and lets the faster one wait.
+    /// Opens a connection from the address `from` to a program that listens on `port`.
+    ///
+    /// If another program initiated the connection, pass the address from its [`Event::Dials`](crate::Event::Dials).
+    /// The engine then pairs the two ends and applies flow control between them.
     pub fn dial(&mut self, node: NodeId, port: u16, from: SocketAddrV4) -> Result<End, Refusal> {
         let local_ip = if from.ip().is_loopback() { *from.ip() } else { self.nodes[node.0].machine.address };
         self.dial_at(node, SocketAddr::new(local_ip.into(), port), from.into())
     }
 
-    /// Whether a node lost its power, and nothing has started since: it answers nobody.
+    /// Returns whether a node has lost power and has not started a program since. Such a node does not respond to
+    /// anything.
     pub fn is_off(&self, node: NodeId) -> bool {
         self.sockets.powered_off.contains(&node) && !self.tasks.processes.values().any(|process| process.node == node)
     }
 
-    /// The same for one of the addresses of the node.
+    /// Like [`Engine::dial`], but connects to a specific address of the node.
     pub(crate) fn dial_at(&mut self, node: NodeId, to: SocketAddr, from: SocketAddr) -> Result<End, Refusal> {
         if self.is_off(node) {
             return Err(Refusal::TimedOut);
@@ -133,9 +137,9 @@ impl Engine {
             let listener = listener.ok_or(Refusal::Refused)?;
             match self.sockets.connect_to_listener(listener) {
                 Ok(engine_stream) => break (listener, engine_stream),
-                // as many wait as the program allows
+                // The listener's backlog is full.
                 Err(Errno::EAGAIN) => return Err(Refusal::TimedOut),
-                // It is closed.
+                // The listener was closed, so remove it and try the next match.
                 Err(_) => self.sockets.by_inode.remove(&listener),
             };
         };

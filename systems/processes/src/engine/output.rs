@@ -1,6 +1,7 @@
-//! What programs print where the caller does not take it: a file of the engine's has it.
+//! Captures the output of programs in a log file, unless the engine's caller consumes it.
 //!
-//! In the node's folder that file has the name `log`, but for programs there is none: whoever makes one has his own.
+//! The file appears as `log` in the node's directory, but it is hidden from programs. A program that creates `log` gets
+//! its own file.
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -11,23 +12,23 @@ use crate::engine::Engine;
 use crate::engine::vfs::ResolvedPath;
 use crate::program::NodeId;
 
-/// Its name in the node's folder.
+/// The log's file name in the node's directory.
 pub(crate) const LOG: &str = "log";
 
-/// The same file as programs would name it.
+/// The log's path as programs would see it.
 pub(crate) const VISIBLE_LOG: &str = "/node/log";
 
-/// Its name among what the node has outside of that.
+/// The log's file name in the node's system directory.
 pub(crate) const OUTPUT: &str = "output";
 
 impl Engine {
-    /// The file to which a node's programs write their output and their errors, whatever they do with a file `log` of their own. It is
-    /// there when the first was started.
+    /// Returns the path of the file that captures a node's standard output and standard error. It is independent of any
+    /// `log` file that a program creates, and it exists once the first program has started.
     pub fn output(&self, node: NodeId) -> PathBuf {
         self.nodes[node.0].system_dir().join(OUTPUT)
     }
 
-    /// Opens it for a program that starts.
+    /// Opens the log for a program that is starting.
     pub(crate) fn open_output(&mut self, node: NodeId) -> io::Result<File> {
         let output = OpenOptions::new().create(true).append(true).open(self.output(node))?;
         self.nodes[node.0].log_inode = output.metadata()?.ino();
@@ -36,11 +37,11 @@ impl Engine {
         Ok(output)
     }
 
-    /// Gives the output its name in the node's folder, unless something else has that. No program runs meanwhile.
+    /// Links each hidden log into its node's directory again, unless the name is taken. No program may be running.
     pub(crate) fn link_logs(&mut self) {
         for node in self.nodes.iter_mut().filter(|node| node.disk.hides_log) {
             node.disk.hides_log = false;
-            // A program has its own, or the caller removed the folder.
+            // This fails if a program has its own `log` file or the caller has removed the directory.
             let _ = fs::hard_link(node.system_dir().join(OUTPUT), node.dir.join(LOG));
         }
     }

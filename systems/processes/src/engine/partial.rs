@@ -42,7 +42,7 @@ impl Engine {
         self.write_when_ready_to(call, call.int_arg(0))
     }
 
-    /// Like [`Engine::write_when_ready`], for a call that writes to the descriptor `fd`.
+    /// Like [`Engine::write_when_ready`], for a call that writes to the given descriptor.
     pub(crate) fn write_when_ready_to(&mut self, call: &Call, fd: i32) -> Result<Action, CallError> {
         self.write_step(call, fd, call.entry)
     }

@@ -177,7 +177,7 @@ impl Engine {
         }
     }
 
-    /// Makes a file ready for an access, and tells the disk model about the copies that this took.
+    /// Prepares a file for an access, and records any private copies that this creates in the disk model.
     pub(crate) fn prepare_access(
         &mut self,
         call: &Call,

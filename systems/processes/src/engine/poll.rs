@@ -1,4 +1,5 @@
-//! `poll`, `select` and epoll: the engine looks at its copies of the descriptors, and makes the call when something is ready.
+//! Handles `poll`, `select` and epoll. The engine polls its copies of the descriptors, and lets the kernel run the call
+//! once one is ready.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -13,16 +14,17 @@ use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::memory::Memory;
 use crate::engine::tasks::{ExitAction, Thread, ThreadId, Wait, WatchedFd};
 
-/// So many looks without waiting are free, while each finds nothing; then each is a wait, for time must pass in a busy loop.
+/// The number of consecutive empty nonblocking polls that take no virtual time. Later polls become short waits, because
+/// time must advance in a busy loop.
 pub(crate) const FREE_EMPTY_POLLS: u32 = 100;
 
-/// Input gives so many free looks back.
+/// The minimum number of free empty polls that a thread has after receiving input.
 const FREE_POLLS_AFTER_INPUT: u32 = 8;
 
-/// The longest wait that stands for a look without waiting.
+/// The maximum wait that replaces an empty nonblocking poll.
 const MAX_POLL_BACKOFF: Duration = Duration::from_millis(10);
 
-/// `select` takes no more descriptors.
+/// The maximum number of descriptors in a `select` set.
 const FD_SETSIZE: usize = 1024;
 
 impl Engine {
@@ -59,8 +61,8 @@ impl Engine {
         Ok(Action::Wait(Wait::Ready(Rc::new(watched)), timeout.map(|timeout| self.deadline(call, timeout))))
     }
 
-    /// Something is ready. `select` and the call that the C library makes for it say how much is left of their time, which the kernel would
-    /// say in real time.
+    /// Lets the kernel run a call for which a descriptor is ready. `select` and `pselect6` write back their remaining
+    /// timeout, so the engine writes the virtual value and gives the kernel a zero timeout.
     fn complete_ready_poll(
         &mut self,
         call: &Call,
@@ -126,12 +128,12 @@ impl Engine {
     }
 }
 
-/// The signals that the call blocks while it waits, if it says.
+/// Returns the signal mask that the call applies while it waits, if it has one.
 fn read_sigmask(call: &Call) -> Result<Option<u64>, Errno> {
     let address = match call.number {
         S::epoll_pwait | S::epoll_pwait2 => call.args[4],
         S::ppoll => call.args[3],
-        // the address of an address
+        // The argument points to a structure that contains the mask's address.
         S::pselect6 if call.args[5] != 0 => call.memory().read_u64(call.args[5])?,
         _ => 0,
     };
@@ -142,7 +144,7 @@ fn fd_set_bytes(nfds: usize) -> usize {
     nfds.div_ceil(64) * 8
 }
 
-/// How long the call waits: nothing is for ever.
+/// Returns the call's timeout. `None` means that the call waits forever.
 fn read_timeout(call: &Call) -> Result<Option<Duration>, Errno> {
     let memory = call.memory();
     let milliseconds = |value: u64| u64::try_from(value as i32).ok().map(Duration::from_millis);
@@ -158,7 +160,8 @@ fn read_timeout(call: &Call) -> Result<Option<Duration>, Errno> {
     }
 }
 
-/// The wait that stands for a look without waiting.
+/// Counts an empty nonblocking poll, and returns how long the thread must wait for it. The wait grows exponentially
+/// once the free polls are used up.
 fn charge_empty_poll(thread: &mut Thread) -> Duration {
     thread.empty_polls += 1;
     match thread.empty_polls.checked_sub(FREE_EMPTY_POLLS + 1) {
@@ -167,10 +170,11 @@ fn charge_empty_poll(thread: &mut Thread) -> Duration {
     }
 }
 
-/// The kernel takes as many descriptors at once as this process may have open, which is 1024 on most machines.
+/// The number of descriptors per `poll` call. The kernel limits this to `RLIMIT_NOFILE`, which is 1024 on most
+/// machines.
 const POLL_BATCH_SIZE: usize = 512;
 
-/// Whether one of the descriptors is ready.
+/// Returns whether any of the descriptors is ready.
 pub(crate) fn is_ready(watched: &[WatchedFd]) -> bool {
     if let [single] = watched {
         let mut polled = [PollFd::new(single.copy.as_fd(), single.events)];
@@ -179,7 +183,7 @@ pub(crate) fn is_ready(watched: &[WatchedFd]) -> bool {
     poll_each(&watched.iter().collect::<Vec<_>>()).contains(&true)
 }
 
-/// Which of the descriptors are ready.
+/// Returns the readiness of each descriptor.
 pub(crate) fn poll_each(watched: &[&WatchedFd]) -> Vec<bool> {
     let ready = |batch: &[&WatchedFd]| {
         let mut polled: Vec<PollFd> =
@@ -191,7 +195,7 @@ pub(crate) fn poll_each(watched: &[&WatchedFd]) -> Vec<bool> {
 }
 
 impl Engine {
-    /// What a call answers that waited for a descriptor until its time was over.
+    /// Returns the result of a call that timed out waiting for a descriptor.
     pub(crate) fn timeout_result(&mut self, id: ThreadId) -> i64 {
         match self.thread(id).partial_transfer.take() {
             Some(partial) => partial.done as i64,
@@ -200,7 +204,7 @@ impl Engine {
     }
 }
 
-/// What a call leaves behind that found nothing until its time was over.
+/// Clears the output arguments of a poll call that timed out. Returns `EAGAIN` for any other call.
 fn clear_poll_results(thread: &Thread) -> Result<(), Errno> {
     let memory = Memory(thread.tid);
     let (number, args) = crate::engine::processor::decode_syscall(&thread.entry_registers);
@@ -214,7 +218,7 @@ fn clear_poll_results(thread: &Thread) -> Result<(), Errno> {
             args[1..4].iter().filter(|&&set| set != 0).try_for_each(|&set| memory.write(set, &empty_set))
         }
         Some(S::epoll_wait | S::epoll_pwait | S::epoll_pwait2) => Ok(()),
-        // a socket on which reading waits only so long
+        // This is a socket call whose timeout has expired.
         _ => Err(Errno::EAGAIN),
     }
 }

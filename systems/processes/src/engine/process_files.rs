@@ -1,4 +1,5 @@
-//! What `/proc` shows of processes: those of the node, by the numbers that programs know, and nothing that differs from run to run.
+//! Emulates the per-process files in `/proc`. Programs see only their own node's processes, with virtual PIDs and
+//! deterministic values.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,14 +15,15 @@ use crate::engine::tasks::{Process, ProcessId, Thread};
 use crate::engine::time::to_clock_ticks;
 use crate::program::NodeId;
 
-/// The memory that each process seems to have: its address space in bytes, and how many pages of it are there.
+/// The memory usage reported for every process: the address space size in bytes, followed by the resident set size in
+/// pages.
 const VIRTUAL_SIZE_BYTES: u64 = 100_000_000;
 const RESIDENT_PAGES: u64 = 3000;
 
-/// The files of a process that are made up; the kernel has the others.
+/// The per-process files that the engine generates for a listing of `/proc`. The kernel provides the other files.
 const EMULATED_FILES: [&str; 4] = ["stat", "status", "statm", "comm"];
 
-/// What is in `/proc` besides processes.
+/// The entries of `/proc` that are not process directories.
 const NON_PROCESS_ENTRIES: [&str; 12] = [
     "cpuinfo",
     "diskstats",
@@ -38,7 +40,7 @@ const NON_PROCESS_ENTRIES: [&str; 12] = [
 ];
 
 impl Engine {
-    /// The content of a file below `/proc` that tells of a process.
+    /// Returns the contents of a per-process file in `/proc`, or `None` if the engine does not emulate the file.
     pub(crate) fn emulate_process_file(&mut self, call: &Call, path: &str) -> Option<String> {
         if let Some(name) = path.strip_prefix("/proc/net/") {
             return Some(self.network_file(call, name));
@@ -70,7 +72,8 @@ impl Engine {
         })
     }
 
-    /// The process of the caller's node that a path is about, the thread if it names one, and what is asked about it.
+    /// Parses a `/proc` path into a process on the caller's node, an optional virtual thread ID, and the rest of the
+    /// path.
     fn parse_proc_path<'a>(&self, call: &Call, path: &'a str) -> Option<(ProcessId, Option<i32>, &'a str)> {
         let (pid_component, file) = path.strip_prefix("/proc/")?.split_once('/')?;
         let process = match pid_component {
@@ -85,6 +88,7 @@ impl Engine {
         self.tasks.threads.values().any(is_named_thread).then_some((process, Some(thread), file))
     }
 
+    /// Returns the process's state letter, as shown in `/proc/<pid>/stat`.
     fn process_state_letter(&self, call: &Call, process: &Process) -> char {
         match () {
             () if process.stopped => 'T',
@@ -100,7 +104,7 @@ impl Engine {
             .filter(|thread| self.tasks.processes[&thread.process].virtual_pid == process.virtual_pid)
     }
 
-    /// The name that a process or a thread gave itself, or that of its program.
+    /// Returns the name of a process or thread. The default is the program's name.
     fn task_comm(&self, process: &Process, thread: Option<i32>) -> String {
         let read_comm =
             |host_id| fs::read_to_string(format!("/proc/{host_id}/comm")).unwrap_or_default().trim_end().to_owned();
@@ -114,7 +118,8 @@ impl Engine {
         process.parent.map_or(1, |parent| self.tasks.processes[&parent].virtual_pid)
     }
 
-    /// Its 52 fields: see `proc_pid_stat(5)`. Redis asks ten times a second.
+    /// Formats the 52 fields of `/proc/<pid>/stat` (see `proc_pid_stat(5)`). Redis reads this file ten times per
+    /// second.
     fn format_proc_stat(&self, call: &Call, process: &Process, thread: Option<i32>) -> String {
         let Process { virtual_pid: number, group, session, .. } = process;
         let (state, parent, threads) = (
@@ -134,7 +139,8 @@ impl Engine {
         )
     }
 
-    /// The kernel's own text has the signals, and the other lines are the same in every run.
+    /// Formats `/proc/<pid>/status`. The name, umask and signal masks come from the kernel. All other fields get
+    /// deterministic values.
     fn format_proc_status(&self, call: &Call, process: &Process, thread: Option<i32>) -> Option<String> {
         let host_status = fs::read_to_string(format!("/proc/{}/status", process.pid)).ok()?;
         let tgid = process.virtual_pid.to_string();
@@ -171,7 +177,8 @@ impl Engine {
         Some(lines.map(|(name, value)| [name, ":\t", &field_value(name, value.trim()), "\n"].concat()).collect())
     }
 
-    /// A folder to list in the place of `/proc`, or of the threads of a process: its entries are the processes and threads of the node.
+    /// Creates a directory to list in place of `/proc` or `/proc/<pid>/task`. Its entries are the node's processes or
+    /// the process's threads. Returns `None` for other paths and on I/O errors.
     pub(crate) fn create_proc_listing(&mut self, call: &Call, path: &str) -> Option<PathBuf> {
         let path = path.trim_end_matches('/');
         let system_dir = self.dir.join(".system").join(&self.node(call).machine.name);
@@ -187,8 +194,7 @@ impl Engine {
         result.ok().map(|()| dir)
     }
 
-    /// Returns the directory of `/proc` for which [`Engine::create_proc_listing`] created the directory at this real
-    /// path.
+    /// Returns the `/proc` directory that a host path replaces, if [`Engine::create_proc_listing`] created that path.
     pub(crate) fn proc_path_for_listing(&self, node: NodeId, host_path: &Path) -> Option<PathBuf> {
         let name = host_path.file_name()?.to_str()?;
         let directory = match name.strip_prefix("task-") {
@@ -227,7 +233,7 @@ impl Engine {
     }
 }
 
-/// Makes an empty folder, in the place of one that may be there.
+/// Creates an empty directory, replacing any existing directory at that path.
 fn recreate_dir(dir: &Path) -> std::io::Result<()> {
     if dir.exists() {
         fs::remove_dir_all(dir)?;

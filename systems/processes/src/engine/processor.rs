@@ -1,86 +1,90 @@
-//! All that depends on the processor: registers, the counter that tells time, and the code that stands in for the kernel's vDSO.
+//! x86-64 specifics: registers, the time stamp counter, and the code that replaces the kernel's vDSO.
 
 use nix::libc::user_regs_struct;
 
 /// The registers of a stopped thread.
 pub(crate) type Registers = user_regs_struct;
 
-/// The instruction that makes a system call.
+/// The encoding of the `syscall` instruction.
 pub(crate) const SYSCALL: [u8; 2] = [0x0f, 0x05];
 
-/// The instruction that stops a thread.
+/// The encoding of the `int3` instruction, which stops a traced thread.
 pub(crate) const BREAKPOINT: u8 = 0xcc;
 
-/// The instruction that tells the processor of a loop that waits.
+/// The encoding of the `pause` instruction, which marks a spin-wait loop.
 pub(crate) const PAUSE: [u8; 2] = [0xf3, 0x90];
 
-/// The flag that lets a thread pass the breakpoint at which it stands.
+/// The resume flag in `EFLAGS`, which lets a thread continue past the breakpoint at which it stopped.
 pub(crate) const RESUME_FLAG: u64 = 1 << 16;
 
-/// Whether what this instruction does depends on the flags of a comparison.
+/// Returns whether the instruction at the start of `code` depends on the flags set by a comparison.
 pub(crate) fn reads_flags(code: &[u8]) -> bool {
     match code {
-        // prefixes
+        // Skip instruction prefixes.
         [0x2e | 0x3e | 0x40..=0x4f | 0x64..=0x67 | 0xf0 | 0xf2 | 0xf3, rest @ ..] => reads_flags(rest),
         // adc, sbb, jcc, pushf, lahf, loopcc; cmovcc, jcc, setcc
         [0x10..=0x1d | 0x70..=0x7f | 0x9c | 0x9f | 0xe0 | 0xe1, ..] | [0x0f, 0x40..=0x4f | 0x80..=0x9f, ..] => true,
-        // adc and sbb of a constant; rcl, rcr
+        // adc and sbb with an immediate operand; rcl, rcr
         [0x80..=0x83 | 0xc0 | 0xc1 | 0xd0..=0xd3, operands, ..] => matches!(operands >> 3 & 7, 2 | 3),
         _ => false,
     }
 }
 
-/// The number and the arguments of the system call at whose entry a thread stands.
+/// Returns the number and arguments of the system call that a thread is entering.
 pub(crate) fn decode_syscall(registers: &Registers) -> (u64, [u64; 6]) {
     let r = registers;
     (r.orig_rax, [r.rdi, r.rsi, r.rdx, r.r10, r.r8, r.r9])
 }
 
-/// Another system call in the place of the one at whose entry a thread stands.
+/// Returns registers that replace the system call that a thread is entering with another call.
 pub(crate) fn replace_syscall(registers: &Registers, number: u64, arguments: [u64; 6]) -> Registers {
     let [rdi, rsi, rdx, r10, r8, r9] = arguments;
     Registers { orig_rax: number, rdi, rsi, rdx, r10, r8, r9, ..*registers }
 }
 
-/// The kernel does nothing, and the program gets this value.
+/// Returns registers that make the kernel skip the system call and return `value` to the program.
 pub(crate) fn skip_syscall(entry: &Registers, value: i64) -> Registers {
     Registers { orig_rax: u64::MAX, rax: value as u64, ..*entry }
 }
 
-/// The program gets this value from the system call at whose end it stands, and its arguments as it had them at the entry.
+/// Returns registers that make a finished system call return `value`, with the arguments restored to their values at
+/// entry.
 pub(crate) fn finish_syscall(entry: &Registers, value: i64) -> Registers {
     Registers { rax: value as u64, ..*entry }
 }
 
-/// The thread makes the same system call once more.
+/// Returns registers that make the thread repeat the system call.
 pub(crate) fn repeat_syscall(entry: &Registers) -> Registers {
     let rip = entry.rip - SYSCALL.len() as u64;
     Registers { rip, rax: entry.orig_rax, orig_rax: u64::MAX, ..*entry }
 }
 
-/// A system call from wherever the thread stands, where [`SYSCALL`] was written.
+/// Returns registers that start a system call at the current instruction pointer, where [`SYSCALL`] must already have
+/// been written.
 pub(crate) fn inject_syscall(registers: &Registers, number: u64, arguments: [u64; 6]) -> Registers {
     Registers { orig_rax: u64::MAX, rax: number, ..replace_syscall(registers, number, arguments) }
 }
 
-/// If the instruction that failed reads the time stamp counter: the registers after it, with this value.
+/// Emulates a faulting `rdtsc` or `rdtscp` with `value` as the time stamp counter, and returns the resulting registers.
+/// Returns `None` for other instructions.
 pub(crate) fn emulate_rdtsc(registers: &Registers, instruction: [u8; 3], value: u64) -> Option<Registers> {
     let (length, rcx) = match instruction {
         [0x0f, 0x31, _] => (2, registers.rcx),
-        // `rdtscp` also tells the processor's number.
+        // `rdtscp` also returns the CPU number, in `rcx`.
         [0x0f, 0x01, 0xf9] => (3, 0),
         _ => return None,
     };
     Some(Registers { rip: registers.rip + length, rax: value & 0xffff_ffff, rdx: value >> 32, rcx, ..*registers })
 }
 
-/// Where every traced process has its node's clock, and the engine's notes to it; no program that was tried uses the place.
+/// The address of the page that holds the node's clock and the engine's scratch data in every traced process. None of
+/// the programs tested so far uses this address.
 pub(crate) const CLOCK_PAGE_ADDRESS: u64 = 0x5000_0000_0000;
 
-/// Where it has [`CLOCK_CODE`].
+/// The address of [`CLOCK_CODE`] in every traced process.
 pub(crate) const CLOCK_CODE_ADDRESS: u64 = CLOCK_PAGE_ADDRESS + 0x1000;
 
-/// The functions of the vDSO, with where in [`CLOCK_CODE`] their substitute starts.
+/// The vDSO functions, each with the offset of its replacement in [`CLOCK_CODE`].
 pub(crate) const CLOCK_FUNCTIONS: [(&str, u64); 5] = [
     ("__vdso_clock_gettime", 0x00),
     ("__vdso_gettimeofday", 0x50),
@@ -89,15 +93,16 @@ pub(crate) const CLOCK_FUNCTIONS: [(&str, u64); 5] = [
     ("__vdso_getrandom", 0xc0),
 ];
 
-/// `movabs $target,%rax; jmp *%rax`: fits into the shortest function of a vDSO, which may use this register.
+/// Encodes `movabs $target,%rax; jmp *%rax`. The code fits in the shortest vDSO function, and those functions may
+/// clobber `rax`.
 pub(crate) fn encode_jump(target: u64) -> [u8; 12] {
     let mut code = [0x48, 0xb8, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xe0];
     code[2..10].copy_from_slice(&target.to_le_bytes());
     code
 }
 
-/// Reads the clock from [`CLOCK_PAGE_ADDRESS`], which [`crate::engine::clock`] describes. Three times as fast as a
-/// system call that is trapped.
+/// Machine code that reads the clock from [`CLOCK_PAGE_ADDRESS`], whose layout is described in
+/// [`crate::engine::clock`]. This is three times as fast as a trapped system call.
 #[rustfmt::skip]
 pub(crate) const CLOCK_CODE: [u8; 258] = [
     // clock_gettime(edi: clock, rsi: timespec)
@@ -147,7 +152,7 @@ pub(crate) const CLOCK_CODE: [u8; 258] = [
     0x48, 0x89, 0x07,                               // mov    %rax,(%rdi)
     0xc3,                                           // 4: ret
     0x90, 0x90, 0x90, 0x90,
-    // getcpu(rdi, rsi: where the numbers of processor and memory go, or 0)
+    // getcpu(rdi: pointer to the CPU number or 0, rsi: pointer to the NUMA node or 0)
     0x31, 0xc0,                                     // xor    %eax,%eax
     0x48, 0x85, 0xff,                               // test   %rdi,%rdi
     0x74, 0x02,                                     // je     5f
@@ -157,11 +162,11 @@ pub(crate) const CLOCK_CODE: [u8; 258] = [
     0x89, 0x06,                                     // mov    %eax,(%rsi)
     0xc3,                                           // 6: ret
     0x90, 0x90, 0x90, 0x90, 0x90, 0x90, 0x90, 0x90, 0x90, 0x90, 0x90, 0x90, 0x90, 0x90, 0x90,
-    // getrandom(): there is none here, use the system call
+    // getrandom(): returns ENOSYS, so that the caller falls back to the system call
     0x48, 0xc7, 0xc0, 0xda, 0xff, 0xff, 0xff,       // mov    $-ENOSYS,%rax
     0xc3,                                           // ret
     0x90, 0x90, 0x90, 0x90, 0x90, 0x90, 0x90, 0x90,
-    // shown: the time since the start in rax, and PAGE in r8
+    // Subroutine `shown`: returns the time since the start in rax, and the address of the clock page in r8
     0x49, 0xb8, 0x00, 0x00, 0x00, 0x00, 0x00, 0x50, 0x00, 0x00, // movabs $PAGE,%r8
     0x49, 0xff, 0x40, 0x08,                         // incq   8(%r8)
     0x41, 0xf7, 0x40, 0x08, 0xff, 0x7f, 0x00, 0x00, // testl  $0x7fff,8(%r8)

@@ -1,5 +1,5 @@
-//! The code of a program and of its libraries, where a thread can be stopped: places that a call returns to, and functions that threads
-//! begin with.
+//! Finds addresses in a program and its libraries at which a thread can be stopped: return addresses and thread entry
+//! points.
 
 use std::fs;
 use std::ops::Range;
@@ -10,22 +10,22 @@ use nix::unistd::Pid;
 use crate::engine::memory::Memory;
 use crate::engine::processor::Registers;
 
-/// So much of the stack is looked through.
+/// The number of stack bytes that are scanned for return addresses.
 const STACK_SCAN_BYTES: usize = 4096;
 
-/// And so much of what a C library keeps of a thread.
+/// The number of bytes of the C library's thread descriptor that are scanned for the entry point.
 const THREAD_DESCRIPTOR_SCAN_BYTES: usize = 2304;
 
-/// Libraries of the language, whose own races are not looked for.
+/// File name prefixes of language runtime libraries. The engine does not look for races inside these libraries.
 const RUNTIME_LIBRARY_PREFIXES: [&str; 8] =
     ["ld-", "libc.", "libc-", "libm.", "libpthread", "libstdc++", "libgcc", "ld.so"];
 
-/// The code that comes from files. What was made at run time may move, and is left out.
+/// The address ranges of a process's file-backed code. Code generated at run time is excluded because it may move.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ProgramCode(Vec<Range<u64>>);
 
 impl ProgramCode {
-    /// That of the process that this thread belongs to.
+    /// Reads the code ranges of the process that owns thread `tid`.
     pub(crate) fn from_tid(tid: Pid) -> ProgramCode {
         let maps = fs::read_to_string(format!("/proc/{tid}/maps")).unwrap_or_default();
         let is_application_code = |path: &str| {
@@ -45,9 +45,9 @@ impl ProgramCode {
         self.0.iter().any(|range| range.contains(&address))
     }
 
-    /// Where the functions go on that a thread is in, the innermost first.
+    /// Returns the return addresses on a thread's stack, innermost first.
     pub(crate) fn return_addresses(&self, tid: Pid, stack_pointer: u64) -> Vec<u64> {
-        // The stack may end before that.
+        // The stack may end within the scanned range, so retry with shorter reads.
         let stack_bytes = (1..=8)
             .rev()
             .find_map(|eighths| Memory(tid).read_bytes(stack_pointer, STACK_SCAN_BYTES * eighths / 8).ok());
@@ -58,8 +58,8 @@ impl ProgramCode {
         addresses
     }
 
-    /// The function with which a thread begins that has not run yet: C libraries keep its address in what they know of the thread, and
-    /// hand that to the thread in a register or on its stack.
+    /// Returns the entry function of a thread that has not run yet. C libraries store its address in the thread
+    /// descriptor, and pass the descriptor to the thread in a register or on the stack.
     pub(crate) fn thread_entry_point(&self, tid: Pid, registers: &Registers) -> Option<u64> {
         let memory = Memory(tid);
         let on_stack = [0, 8, 16].map(|offset| memory.read_u64(registers.rsp + offset).unwrap_or_default());
@@ -77,7 +77,8 @@ fn words(bytes: &[u8]) -> impl Iterator<Item = u64> {
     bytes.chunks_exact(8).map(|word| u64::from_le_bytes(word.try_into().expect("eight bytes")))
 }
 
-/// Whether the instruction before this address is a call: `call rel32`, or one by a register or by memory.
+/// Returns whether the instruction before `address` is a call, either `call rel32` or an indirect call through a
+/// register or memory.
 fn follows_a_call(tid: Pid, address: u64) -> bool {
     let Ok(preceding_bytes) = Memory(tid).read::<7>(address - 7) else { return false };
     let is_indirect_call = |offset: usize| preceding_bytes[offset] == 0xff && preceding_bytes[offset + 1] >> 3 & 7 == 2;

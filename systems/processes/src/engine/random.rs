@@ -1,9 +1,10 @@
-//! Random numbers: each life of a node has its own stream of the run's seed, for `getrandom`, `/dev/urandom` and whatever asks.
+//! Deterministic randomness for `getrandom`, `/dev/urandom` and similar sources. Each boot of a node gets its own
+//! stream, derived from the run's seed.
 
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{RngCore, SeedableRng};
 
-/// The stream of what is drawn for `node` in its `boot_index`, the first of which is 0.
+/// Creates the RNG for one boot of `node`. `boot_index` is 0 for the first boot.
 pub(crate) fn node_rng(seed: u64, node: usize, boot_index: u64) -> ChaCha8Rng {
     let mut seed_bytes = [0; 32];
     for (part, number) in seed_bytes.chunks_exact_mut(8).zip([seed, node as u64, boot_index]) {
@@ -12,14 +13,14 @@ pub(crate) fn node_rng(seed: u64, node: usize, boot_index: u64) -> ChaCha8Rng {
     ChaCha8Rng::from_seed(seed_bytes)
 }
 
-/// So many random bytes.
+/// Generates `count` random bytes.
 pub(crate) fn bytes(rng: &mut ChaCha8Rng, count: usize) -> Vec<u8> {
     let mut bytes = vec![0; count];
     rng.fill_bytes(&mut bytes);
     bytes
 }
 
-/// A random UUID as text.
+/// Generates a random version 4 UUID as a string.
 pub(crate) fn uuid(rng: &mut ChaCha8Rng) -> String {
     let digits = format!("{:016x}{:016x}", rng.next_u64(), rng.next_u64());
     format!("{}-{}-4{}-8{}-{}", &digits[..8], &digits[8..12], &digits[13..16], &digits[17..20], &digits[20..])

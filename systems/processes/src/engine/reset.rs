@@ -1,4 +1,4 @@
-//! Connections that break, so that the program learns it.
+//! Breaks connections in a way that the program observes as a reset or a timeout.
 
 use std::fs;
 use std::os::fd::{AsRawFd, OwnedFd};
@@ -16,7 +16,7 @@ use crate::error::Error;
 use crate::event::{End, Timeouts};
 
 impl Engine {
-    /// Ends a connection whose peer does not answer any more. Its program learns that as `ETIMEDOUT`.
+    /// Ends a connection whose peer has stopped responding. The program receives `ETIMEDOUT`.
     pub fn expire(&mut self, end: End) -> Result<(), Error> {
         if let Some(connection) = self.sockets.ends.get_mut(&end) {
             connection.error = Some(Errno::ETIMEDOUT);
@@ -26,14 +26,15 @@ impl Engine {
         self.reset(end)
     }
 
-    /// When a program wants this connection to end that gets no answer.
+    /// Returns the timeouts that the program has set for ending this connection when the peer does not respond.
     pub fn timeouts(&self, end: End) -> Timeouts {
         let inode = self.sockets.ends.get(&end).map(|connection| connection.inode);
         let socket = inode.and_then(|inode| self.sockets.by_inode.get(&inode));
         socket.map(|socket| socket.options.timeouts()).unwrap_or_default()
     }
 
-    /// Breaks a program's connection: what it reads or writes next fails. One that it has not accepted breaks as soon as it has.
+    /// Resets a program's connection, so that its next read or write fails. If the program has not accepted the
+    /// connection yet, the reset is deferred until it does.
     pub fn reset(&mut self, end: End) -> Result<(), Error> {
         if self.sockets.ends.get(&end).is_some_and(|connection| connection.inode == 0) {
             self.sockets.reset_on_accept.insert(end);
@@ -44,7 +45,8 @@ impl Engine {
         Ok(())
     }
 
-    /// Breaks what a node has accepted since it was to break. A thread of it stands at the entry of this call.
+    /// Applies the deferred resets of connections that the node has now accepted. A thread of the node must be stopped
+    /// at the entry of `call`.
     pub(crate) fn apply_deferred_resets(&mut self, call: &Call) -> Result<(), Error> {
         let is_due = |end: &&End| {
             let connection = self.sockets.ends.get(end);
@@ -61,8 +63,8 @@ impl Engine {
 
     fn close_with_reset(&mut self, end: End, program_socket: Option<Rc<OwnedFd>>) {
         let Some(connection) = self.sockets.ends.get_mut(&end) else { return };
-        // The kernel tells of a reset where something was not read. There may be enough already, and then this fails. A program that has
-        // read to the end learns it only when it writes.
+        // The kernel reports a reset only if the closed end has unread data, so send it a byte. The send fails if the
+        // buffer is full, which is harmless. A program that has already read EOF sees the reset only when it writes.
         let _ = program_socket
             .filter(|_| !connection.peer_finished)
             .map(|socket_copy| send(socket_copy.as_raw_fd(), &[0], MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL));
@@ -70,7 +72,7 @@ impl Engine {
         self.nodes[connection.node.0].may_be_ready = true;
     }
 
-    /// A copy of the program's own socket, if some thread can give one.
+    /// Returns a duplicate of the program's socket, or `None` if no thread can provide it.
     fn duplicate_program_socket(&mut self, end: End) -> Result<Option<Rc<OwnedFd>>, Error> {
         let Some(&Connection { node, .. }) = self.sockets.ends.get(&end) else { return Ok(None) };
         let is_blocked_in_syscall =
@@ -95,11 +97,12 @@ impl Engine {
         Ok(None)
     }
 
-    /// A copy of a socket, given by a thread that stands at the entry of this call; `None` if its process does not have it.
+    /// Duplicates a socket through the thread that is stopped at the entry of `call`. Returns `None` if that thread's
+    /// process does not have the socket open.
     fn duplicate_socket_via(&mut self, call: &Call, end: End) -> Result<Option<Rc<OwnedFd>>, Error> {
         let Some(&Connection { inode, .. }) = self.sockets.ends.get(&end) else { return Ok(None) };
         let link = PathBuf::from(format!("socket:[{inode}]"));
-        // The process may have ended since.
+        // The process may have exited in the meantime.
         let Ok(fd_entries) = fs::read_dir(format!("/proc/{}/fd", call.tid)) else { return Ok(None) };
         let fd = fd_entries.flatten().find(|entry| fs::read_link(entry.path()).is_ok_and(|target| target == link));
         let Some(fd) = fd.and_then(|entry| entry.file_name().to_string_lossy().parse().ok()) else {

@@ -1,6 +1,7 @@
-//! Mutexes that know their owner: robust ones, which tell when it ended, and those that pass on its priority.
+//! Robust mutexes, which report that their owner has died, and priority-inheritance (PI) mutexes.
 //!
-//! Their word holds the number of the owner's thread. Programs write the one that they see, so the kernel would not find it.
+//! The futex word of these mutexes contains the owner's thread ID. Programs store their virtual ID, which the kernel
+//! would not recognize, so the engine emulates them.
 
 use nix::errno::Errno;
 use nix::libc;
@@ -16,11 +17,11 @@ const FUTEX_TID_MASK: u32 = 0x3fff_ffff;
 const FUTEX_OWNER_DIED: u32 = 0x4000_0000;
 const FUTEX_WAITERS: u32 = 0x8000_0000;
 
-/// The kernel follows no longer list either.
+/// The maximum number of robust list entries to visit. The kernel has the same limit.
 const ROBUST_LIST_LIMIT: usize = 2048;
 
 impl Engine {
-    /// `FUTEX_LOCK_PI` and its relatives. All threads have one priority, so that only the owner matters.
+    /// Implements `FUTEX_LOCK_PI` and its variants. All threads have the same priority, so only ownership matters.
     pub(crate) fn futex_lock_pi(
         &mut self,
         call: &Call,
@@ -49,7 +50,7 @@ impl Engine {
         ))
     }
 
-    /// `FUTEX_UNLOCK_PI`: the mutex goes to whoever has waited longest.
+    /// Implements `FUTEX_UNLOCK_PI`. The mutex goes to the thread that has waited longest.
     pub(crate) fn futex_unlock_pi(&mut self, call: &Call) -> Result<Action, CallError> {
         let word = call.memory().read_u32(call.args[0])?;
         if word & FUTEX_TID_MASK != self.tasks.threads[&call.thread].virtual_tid as u32 {
@@ -60,7 +61,8 @@ impl Engine {
         Ok(Action::Return(0))
     }
 
-    /// Gives a mutex to the first who waits for it, or to nobody.
+    /// Hands a PI mutex to its first waiter, or unlocks it if there is none. The bits in `extra_bits` are set in the
+    /// futex word.
     fn hand_over_mutex(&mut self, location: FutexLocation, extra_bits: u32) -> Result<(), Errno> {
         let waiters = self.find_futex_waiters(location, u32::MAX);
         let mut word = extra_bits;
@@ -79,7 +81,8 @@ impl Engine {
         Memory(self.tasks.processes[&process].pid)
     }
 
-    /// Before a process ends: whoever shares robust mutexes with it learns of it.
+    /// Releases the robust mutexes of every thread in an exiting process, so that other processes learn that the owner
+    /// died.
     pub(crate) fn release_all_robust_mutexes(&mut self, process: ProcessId) {
         let threads: Vec<ThreadId> =
             self.tasks.threads.iter().filter(|(_, thread)| thread.process == process).map(|(&id, _)| id).collect();
@@ -88,10 +91,10 @@ impl Engine {
         }
     }
 
-    /// Marks the robust mutexes that a thread holds: see `get_robust_list(2)`.
+    /// Marks the robust mutexes that an exiting thread holds as having a dead owner. See `get_robust_list(2)`.
     pub(crate) fn release_robust_mutexes(&mut self, id: ThreadId) {
         let Some(head) = sys::robust_list(self.tasks.threads[&id].tid).filter(|&head| head != 0) else { return };
-        // A list that is broken was broken for the kernel too.
+        // Ignore a corrupt list, as the kernel does.
         let _ = self.walk_robust_list(id, head);
     }
 
@@ -115,7 +118,7 @@ impl Engine {
         Ok(())
     }
 
-    /// The lowest bit of the entry says that the mutex passes on priorities.
+    /// Releases one robust list entry if the thread owns it. The lowest bit of `entry` marks a PI mutex.
     fn release_robust_mutex(&mut self, id: ThreadId, entry: u64, offset: u64) -> Result<(), Errno> {
         let (virtual_tid, process) = (self.tasks.threads[&id].virtual_tid as u32, self.tasks.threads[&id].process);
         let address = (entry & !1).wrapping_add(offset);

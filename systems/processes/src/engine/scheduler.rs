@@ -1,4 +1,5 @@
-//! Who runs: one thread of the whole cluster at a time, in turns, until all wait. Nobody has to guess whether a program is done.
+//! The scheduler. Only one thread in the whole cluster runs at a time, and threads take turns until all are blocked.
+//! The engine therefore knows exactly when the programs are idle.
 
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use crate::error::Error;
 use crate::event::Event;
 
 impl Engine {
-    /// Runs every program until all threads wait, and says what they did in order.
+    /// Runs the programs until all threads are blocked, and returns the resulting events in order.
     pub fn run(&mut self) -> Result<Vec<Event>, Error> {
         let _none_starts = block_spawns();
         let without_counter = TscGuard::new();
@@ -42,7 +43,8 @@ impl Engine {
         }
     }
 
-    /// Whether anything happened that may have made descriptors ready or sent something. Most steps of a cluster bring nothing.
+    /// Returns whether a descriptor may have become ready or data may have been sent. Most simulation steps have no
+    /// such activity.
     fn may_have_io_activity(&mut self) -> bool {
         let segment_due = self.sockets.loopback.next_arrival().is_some_and(|next| next <= self.time.now());
         std::mem::take(&mut self.sockets.has_new_watches)
@@ -50,7 +52,8 @@ impl Engine {
             || self.nodes.iter().any(|node| node.may_be_ready)
     }
 
-    /// Who takes a signal runs before others. Else they run in turns, or in the order that was drawn.
+    /// Chooses the next thread to run. A thread with a signal to handle goes first. Other threads run round-robin or in
+    /// a randomly generated order.
     fn next_thread(&mut self) -> Result<Option<ThreadId>, Error> {
         while let Some(id) = self.run_queue.pop_priority() {
             if self.may_run(id) {
@@ -66,7 +69,7 @@ impl Engine {
         !self.nodes[thread.node.0].paused && !self.tasks.processes[&thread.process].stopped
     }
 
-    /// Lets a thread wait.
+    /// Blocks a thread until it is woken or `deadline` passes.
     pub(crate) fn block_thread(&mut self, id: ThreadId, wait: Wait, deadline: Option<Duration>) {
         self.run_queue.remove(id);
         let thread = self.thread(id);
@@ -81,14 +84,14 @@ impl Engine {
         }
     }
 
-    /// Ends a thread's wait.
+    /// Makes a blocked thread runnable. `next` specifies how the thread continues.
     pub(crate) fn wake(&mut self, id: ThreadId, next: ResumeAction) {
         self.clear_wait(id);
         self.thread(id).resume_action = next;
         self.run_queue.insert(id);
     }
 
-    /// Takes a thread out of all lists of those who wait.
+    /// Removes a thread from all wait queues and returns the wait that it was blocked on.
     pub(crate) fn clear_wait(&mut self, id: ThreadId) -> Option<Wait> {
         let thread = self.thread(id);
         (thread.wait_sigmask, thread.awaited_signals, thread.wall_deadline) = (None, 0, None);
@@ -98,7 +101,8 @@ impl Engine {
         wait
     }
 
-    /// Wakes those whose descriptors are ready, on all nodes where something happened.
+    /// Wakes the threads whose descriptors are ready, on every node that had activity. Returns whether any thread was
+    /// woken.
     fn wake_ready(&mut self) -> bool {
         let mut ready = Vec::new();
         let (mut waiting, mut watched) = (Vec::new(), Vec::new());
@@ -118,7 +122,7 @@ impl Engine {
                 _ => {}
             }
         }
-        // One system call for all of them.
+        // Poll all descriptors with a single system call.
         let mut states = poll_each(&watched).into_iter();
         let id_if_ready = |(id, count)| {
             states.by_ref().take(count).fold(false, |any_ready, is_ready| any_ready | is_ready).then_some(id)
@@ -134,7 +138,7 @@ impl Engine {
             node.may_be_ready = false;
         }
         for &id in &ready {
-            // Another thread may take what there is: then it waits on, until the same time.
+            // Another thread may consume the data first. This thread then blocks again with its original deadline.
             let Thread { deadline, ref wait, .. } = self.tasks.threads[&id];
             if matches!(wait, Some(Wait::Spin)) {
                 self.wake(id, ResumeAction::Resume);
@@ -146,7 +150,8 @@ impl Engine {
         !ready.is_empty()
     }
 
-    /// When the earliest thread, timer or alarm is due; nothing happens before, unless the network does something.
+    /// Returns the earliest time at which a thread, timer or alarm is due. Only network activity can cause anything to
+    /// happen before then.
     pub fn next_timer(&self) -> Option<Duration> {
         let is_unpaused = |id: &ThreadId| !self.nodes[self.tasks.threads[id].node.0].paused;
         let thread_deadline =
@@ -159,7 +164,7 @@ impl Engine {
             .map(|time| time.max(self.time.now()))
     }
 
-    /// Moves the time, and wakes whoever waited for it. Time does not go back.
+    /// Advances the simulated time and wakes the threads whose deadlines have passed. Time never moves backward.
     pub fn advance_to(&mut self, time: Duration) {
         if self.time.advance_to(time) {
             self.nodes.iter_mut().for_each(|node| node.calls_this_instant = 0);
@@ -172,6 +177,7 @@ impl Engine {
         self.fire_due_timers();
     }
 
+    /// Wakes a thread whose deadline has passed, with the result that its system call returns on a timeout.
     fn time_out(&mut self, id: ThreadId) {
         let return_value = match self.tasks.threads[&id].wait {
             Some(Wait::Futex { .. }) => -(Errno::ETIMEDOUT as i64),
@@ -190,7 +196,7 @@ impl Engine {
         self.wake(id, ResumeAction::Return(return_value));
     }
 
-    /// Forgets a thread that has ended.
+    /// Removes a thread that has exited, and returns it. Returns `None` if the thread is unknown.
     pub(crate) fn remove_exited_thread(&mut self, id: ThreadId) -> Option<Thread> {
         if !self.tasks.threads.contains_key(&id) {
             return None;

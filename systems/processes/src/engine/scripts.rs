@@ -30,7 +30,7 @@ const MAX_NESTING: usize = 5;
 /// The directory of the symbolic links, inside the node's system directory.
 const LINKS: &str = "programs";
 
-/// Tells how the kernel must be asked to execute a program.
+/// The path and arguments that the kernel needs to execute a program.
 pub(crate) struct Launch {
     pub(crate) path: Vec<u8>,
     /// For a script, these replace `argv[0]`: the interpreter, its optional argument, and the script.
@@ -94,7 +94,7 @@ impl Node {
         self.plan_launch(path.as_os_str().as_bytes(), resolve)
     }
 
-    /// Returns `None` if the kernel finds the program and its interpreters by itself.
+    /// Resolves a program and its interpreters. Returns `None` if the kernel can find all of them without help.
     fn plan_launch(
         &self,
         path: &[u8],
@@ -140,7 +140,8 @@ impl Node {
         Ok(self.short_system_path().join(LINKS).join(name))
     }
 
-    /// Resolves the path of such a link, which a program can learn from `getauxval(AT_EXECFN)`.
+    /// Resolves the path of a link created by `link_program`. A program can obtain that path from
+    /// `getauxval(AT_EXECFN)`.
     pub(crate) fn resolve_program_link(&self, path: &[u8]) -> Option<ResolvedPath> {
         let path = Path::new(OsStr::from_bytes(path.starts_with(NODE_DIR_PATH.as_bytes()).then_some(path)?));
         let name = path.strip_prefix(self.short_system_path().join(LINKS)).ok()?;

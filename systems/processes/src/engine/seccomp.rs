@@ -1,7 +1,8 @@
-//! Programs that lock themselves up: their own filter refuses system calls, and the engine's goes on.
+//! Supports programs that install their own seccomp filter on top of the engine's filter.
 //!
-//! The kernel asks both filters also about the calls that a thread makes for the engine, which a program does not allow. So what would refuse
-//! a call is changed to a trace when the program sets its filter, and the engine refuses in its place. It lets its own calls pass.
+//! The kernel also applies both filters to the system calls that the engine injects into a thread, and the program's
+//! filter may deny those calls. When a program installs a filter, the engine therefore rewrites each denial to
+//! `SECCOMP_RET_TRACE`. The engine then enforces the denials itself and allows its own calls.
 
 use std::rc::Rc;
 
@@ -21,14 +22,15 @@ use crate::engine::sys;
 use crate::engine::tasks::{ExitAction, Process};
 use crate::error::Error;
 
-/// The instruction of a filter that returns a constant.
+/// The BPF opcode that returns a constant.
 const BPF_RETURN_CONSTANT: u16 = (libc::BPF_RET | libc::BPF_K) as u16;
 
-/// What a trace says that stands for one of these; for an error, it says which.
+/// The trace data that encodes a kill action or a trap action. For `SECCOMP_RET_ERRNO`, the trace data is the error
+/// number.
 const TRACE_DATA_KILL: u32 = 0xffff;
 const TRACE_DATA_TRAP: u32 = 0xfffe;
 
-/// A filter in a program's memory that was changed for the call that sets it.
+/// A filter in a program's memory that is temporarily patched during the call that installs it.
 #[derive(Clone, Debug)]
 pub(crate) struct PatchedFilter {
     address: u64,
@@ -36,7 +38,7 @@ pub(crate) struct PatchedFilter {
 }
 
 impl Engine {
-    /// `seccomp`, and `prctl` in its place: a filter is changed while the kernel reads it.
+    /// Handles `seccomp` and the equivalent `prctl`. The filter is patched while the kernel reads it.
     pub(crate) fn handle_seccomp(&mut self, call: &Call) -> Result<Action, CallError> {
         let installs_filter = match call.number {
             S::seccomp => call.int_arg(0) as u32 == libc::SECCOMP_SET_MODE_FILTER,
@@ -45,18 +47,19 @@ impl Engine {
         if !installs_filter {
             return Ok(Action::Kernel);
         }
-        // a `sock_fprog`: how many instructions, and where
+        // A `sock_fprog` holds the instruction count and the address of the instructions.
         let memory = call.memory();
         let (count, address) = (u64::from(memory.read_u32(call.args[2])? as u16), memory.read_u64(call.args[2] + 8)?);
         let original = memory.read_bytes(address, count as usize * 8)?;
         let patched: Vec<u8> = original.chunks_exact(8).flat_map(patch_instruction).collect();
-        // It may be where the program itself can't write.
+        // The filter may be in read-only memory.
         poke(call.tid, address, &patched)?;
         self.thread(call.thread).pending_filter = Some(PatchedFilter { address, original });
         Ok(Action::KernelThen(call.entry, ExitAction::Callback(finish_filter_install)))
     }
 
-    /// What becomes of a call that the program's own filter refuses.
+    /// Enforces the program's own filter. Returns the action to take if the filter denies the call, or `None`
+    /// otherwise.
     pub(crate) fn enforce_program_filter(&mut self, call: &Call) -> Result<Option<Action>, Error> {
         let from_clock = (CLOCK_CODE_ADDRESS..CLOCK_CODE_ADDRESS + 0x1000).contains(&call.entry.rip);
         if !self.tasks.processes[&call.process].hardening.has_seccomp_filter || from_clock {
@@ -88,7 +91,7 @@ impl Engine {
     }
 }
 
-/// The same instruction, unless it refuses a call.
+/// Rewrites an instruction that denies a call to return `SECCOMP_RET_TRACE`. Other instructions are unchanged.
 fn patch_instruction(instruction: &[u8]) -> [u8; 8] {
     let mut patched: [u8; 8] = instruction.try_into().expect("eight bytes");
     let value = u32::from_le_bytes([patched[4], patched[5], patched[6], patched[7]]);
@@ -100,7 +103,7 @@ fn patch_instruction(instruction: &[u8]) -> [u8; 8] {
     patched
 }
 
-/// What a trace says in the place of a filter's answer; `None` if that refuses nothing.
+/// Returns the trace data that encodes a filter's return value, or `None` if the value does not deny the call.
 fn denial_trace_data(filter_result: u32) -> Option<u32> {
     match filter_result & libc::SECCOMP_RET_ACTION_FULL {
         libc::SECCOMP_RET_ERRNO => Some((filter_result & libc::SECCOMP_RET_DATA).min(4095)),
@@ -110,7 +113,8 @@ fn denial_trace_data(filter_result: u32) -> Option<u32> {
     }
 }
 
-/// The kernel has read the filter: the program finds it as it was.
+/// Restores the original filter in the program's memory after the kernel has read it, and records the filter if it was
+/// installed.
 fn finish_filter_install(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if let Some(PatchedFilter { address, original }) = engine.thread(call.thread).pending_filter.take() {
         poke(call.tid, address, &original)?;

@@ -1,4 +1,5 @@
-//! What programs send: it is taken from their sockets when all wait, and no program gets far ahead of the one that reads.
+//! Collects outgoing data from the programs' sockets when all threads are blocked, and applies flow control so that a
+//! sender cannot get far ahead of the receiver.
 
 use std::io::{self, Read};
 use std::net::SocketAddr;
@@ -13,14 +14,15 @@ use crate::error::Error;
 use crate::event::End;
 use crate::program::NodeId;
 
-/// As much is on its way between two programs at most. Then the one that sends has to wait, as with TCP.
+/// The maximum number of bytes in flight between two programs. When the window is full, the sender blocks, as with TCP.
 const WINDOW_BYTES: usize = 4 << 20;
 
-/// As much is read at once.
+/// The maximum number of bytes per read.
 const CHUNK_BYTES: usize = 16 << 10;
 
 impl Sockets {
-    /// Finds the program's end that opened the connection to `end`, by its address: each node has a loopback of its own.
+    /// Links `end` with the endpoint that opened the connection, which is found by its address. A loopback address
+    /// matches only within the same node.
     pub(crate) fn link_peers(&mut self, end: End, node: NodeId, from: SocketAddr) {
         let is_initiator = |other: &Connection| {
             matches!(other.state, State::Connecting(_))
@@ -33,36 +35,37 @@ impl Sockets {
         }
     }
 
-    /// So much of what `end` sent has reached the other program.
+    /// Records that `bytes` bytes sent by `end` have reached the peer, which frees space in the send window.
     pub(crate) fn acknowledge_bytes(&mut self, end: End, bytes: usize) {
         let Some(connection) = self.ends.get_mut(&end) else { return };
         let was_full = connection.in_flight_bytes >= WINDOW_BYTES;
         connection.in_flight_bytes = connection.in_flight_bytes.saturating_sub(bytes);
         if was_full && connection.in_flight_bytes < WINDOW_BYTES {
-            // It fails when the program's end is gone, and then there is nothing to take from it.
+            // This fails only if the program's end is closed, in which case there is nothing to read.
             let _ = self.watch(end);
         }
     }
 }
 
 impl Engine {
-    /// From now on the caller says by [`Engine::passed_on`] what became of the bytes that this program sends: 4 MiB are on their way at
-    /// most, and then the program waits. Else that holds for connections between two programs alone.
+    /// Enables flow control for a connection. The caller must then report forwarded bytes with [`Engine::passed_on`],
+    /// and the program blocks once 4 MiB are in flight. By default, only connections between two programs have flow
+    /// control.
     pub fn enable_flow_control(&mut self, end: End) {
         self.sockets.ends.entry(end).and_modify(|connection| connection.paced = true);
     }
 
-    /// So much of what a program sent has gone on, after [`Engine::pace`].
+    /// Reports that `bytes` bytes sent by a program have been forwarded. See [`Engine::pace`].
     pub fn acknowledge_sent(&mut self, end: End, bytes: usize) {
         self.sockets.acknowledge_bytes(end, bytes);
     }
 
-    /// How many bytes were [delivered](Engine::deliver) for which the program has made no room yet.
+    /// Returns the number of [delivered](Engine::deliver) bytes that do not yet fit in the program's receive buffer.
     pub fn unread_bytes(&self, end: End) -> usize {
         self.sockets.ends.get(&end).map_or(0, |connection| connection.unread.len())
     }
 
-    /// Takes what programs have sent.
+    /// Collects everything that the programs have printed or sent, and delivers the loopback segments that are due.
     pub(crate) fn collect_program_io(&mut self) -> Result<(), Error> {
         self.collect_stdout();
         self.check_unread_input()?;
@@ -70,7 +73,7 @@ impl Engine {
         self.collect_sent()
     }
 
-    /// Takes what programs have sent on connections.
+    /// Collects the data that programs have sent on their connections.
     pub(crate) fn collect_sent(&mut self) -> Result<(), Error> {
         for end in self.sockets.backlogged.clone() {
             let node = self.sockets.ends[&end].node;
@@ -83,7 +86,7 @@ impl Engine {
             let count =
                 self.sockets.epoll.wait(&mut events, EpollTimeout::ZERO).map_err(Error::system("calling epoll"))?;
             let has_flag = |event: &EpollEvent, flag| event.events().contains(flag);
-            // What was sent to a program before it closed its socket is something that it has not read.
+            // Handle hung-up sockets last. Data sent to a program before it closed its socket must count as unread.
             let mut ends: Vec<(bool, End, bool)> = events[..count]
                 .iter()
                 .map(|event| {
@@ -101,6 +104,8 @@ impl Engine {
         }
     }
 
+    /// Reads from one connection and forwards its data, followed by a FIN or reset if the program has closed the
+    /// connection.
     fn collect_from(&mut self, end: End, hung_up: bool, write_closed: bool) -> Result<(), Error> {
         if let Some(closed_inode) = self.sockets.inboxes.remove(&end) {
             self.sockets.by_inode.remove(&closed_inode);
@@ -112,7 +117,7 @@ impl Engine {
         let (bytes, read_result) = read_available(engine_socket, window_space, write_closed);
         let (node, count, inode) = (connection.node, bytes.len(), connection.inode);
         let local_peer = connection.peer.filter(|_| connection.is_loopback);
-        // It may have waited for room.
+        // The sender may have been waiting for buffer space.
         self.nodes[node.0].may_be_ready = true;
         let has_flow_control = connection.paced || connection.peer.is_some();
         if has_flow_control {
@@ -127,7 +132,8 @@ impl Engine {
             hung_up && self.sockets.by_inode.get(&inode).is_some_and(|socket| socket.options.resets_on_close());
         let last_segment = match read_result {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => return self.count_sent(node, count),
-            // There may be more. Whoever sends to the caller goes on, and others when something has arrived.
+            // More data may be waiting. With flow control, stop watching the socket until some bytes are acknowledged.
+            // Otherwise, keep reading.
             Ok(()) if count == window_space => {
                 if has_flow_control {
                     let _ = self.sockets.epoll.delete(engine_socket);
@@ -137,7 +143,7 @@ impl Engine {
             Ok(()) if !resets_on_close => Segment::Finish,
             _ => Segment::Reset,
         };
-        // It would be reported for ever.
+        // Stop watching the socket, or epoll would report it forever.
         let _ = self.sockets.epoll.delete(engine_socket);
         connection.program_finished = true;
         if hung_up {
@@ -148,7 +154,8 @@ impl Engine {
         self.count_sent(node, count)
     }
 
-    /// What is sent without end is a finding too, and must not fill the caller's memory.
+    /// Counts sent bytes against the limit. Unbounded sending is reported as a finding, and must not exhaust the
+    /// caller's memory.
     fn count_sent(&mut self, node: NodeId, bytes: usize) -> Result<(), Error> {
         let main = self.nodes[node.0].main;
         let sender =
@@ -157,8 +164,8 @@ impl Engine {
     }
 }
 
-/// Reads what has come, `max_bytes` bytes at most, and says how that ended: with `Ok` if no more will come, or more
-/// than that is there. A socket that does not end need not be asked once more after it gave less than it could.
+/// Reads up to `max_bytes` available bytes. The result is `Ok` at EOF or when the limit is reached. Unless
+/// `write_closed` is set, a short read is reported as `WouldBlock`, which saves a system call.
 fn read_available(mut engine_socket: &UnixStream, max_bytes: usize, write_closed: bool) -> (Vec<u8>, io::Result<()>) {
     let mut bytes = Vec::new();
     let mut chunk = [0; CHUNK_BYTES];

@@ -1,4 +1,4 @@
-//! What comes with a signal: a `siginfo_t`, in which programs find numbers that they know, and nothing of this run.
+//! Builds and translates `siginfo_t` values, so that programs see virtual IDs and no values that vary between runs.
 
 use nix::libc;
 
@@ -7,7 +7,7 @@ use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::tasks::ProcessId;
 use crate::program::NodeId;
 
-/// Where a `siginfo_t` has its fields: see `sigaction(2)`.
+/// The byte offsets of the fields of a `siginfo_t`. See `sigaction(2)`.
 const SIGNO_OFFSET: usize = 0;
 const CODE_OFFSET: usize = 8;
 const PID_OFFSET: usize = 16;
@@ -21,6 +21,7 @@ const VALUE_OFFSET: usize = 24;
 const SI_KERNEL: i32 = 0x80;
 const SI_TIMER: i32 = -2;
 
+/// The raw bytes of a `siginfo_t`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Siginfo(pub(crate) [u8; 128]);
 
@@ -32,7 +33,7 @@ impl Siginfo {
         info
     }
 
-    /// Tells a parent of a child: see `CLD_EXITED` and its relatives.
+    /// Creates the `SIGCHLD` information for a child's state change. `code` is one of the `CLD_*` constants.
     pub(crate) fn for_child(code: i32, child: i32, status: i32) -> Siginfo {
         let mut info = Siginfo::new(libc::SIGCHLD, code);
         info.write_i32(PID_OFFSET, child);
@@ -41,7 +42,7 @@ impl Siginfo {
         info
     }
 
-    /// Comes from a timer with the value that it was made with.
+    /// Creates the information for a timer signal. `value` is the value that the timer was created with.
     pub(crate) fn for_timer(signal: i32, timer: i32, value: u64) -> Siginfo {
         let mut info = Siginfo::new(signal, SI_TIMER);
         info.write_i32(TIMER_ID_OFFSET, timer);
@@ -49,7 +50,7 @@ impl Siginfo {
         info
     }
 
-    /// Comes where a program's own filter refuses a system call with a trap.
+    /// Creates the `SIGSYS` information for a system call that the program's own seccomp filter trapped.
     pub(crate) fn for_seccomp_trap(call_address: u64, syscall_number: i32) -> Siginfo {
         const SYS_SECCOMP: i32 = 1;
         const AUDIT_ARCH_X86_64: u32 = 0xc000_003e;
@@ -72,7 +73,7 @@ impl Siginfo {
         self.read_i32(SIGNO_OFFSET)
     }
 
-    /// The same as a `signalfd_siginfo`.
+    /// Converts the information to a `signalfd_siginfo`.
     pub(crate) fn to_signalfd_siginfo(&self) -> [u8; 128] {
         let mut info = [0; 128];
         let mut copy = |from: usize, to: usize, length: usize| {
@@ -98,7 +99,7 @@ impl Siginfo {
 }
 
 impl Engine {
-    /// What a process is given with a signal in the place of what the kernel says.
+    /// Converts the kernel's `siginfo_t` to the version that the receiving process should see.
     pub(crate) fn translate_siginfo(&mut self, receiver: ProcessId, info: Siginfo) -> Siginfo {
         const CLD_EXITED: i32 = libc::CLD_EXITED;
         let mut info = info;
@@ -114,13 +115,13 @@ impl Engine {
                 info.0[CPU_TIMES_OFFSET..CPU_TIMES_OFFSET + 16].fill(0);
             }
             libc::SI_USER | libc::SI_TKILL if info.read_i32(PID_OFFSET) == std::process::id() as i32 => {
-                // The engine stands for the kernel.
+                // The engine sent this signal on behalf of the kernel.
                 let sent =
                     &mut self.tasks.processes.get_mut(&receiver).expect("the signal's target is alive").sent_siginfos;
                 let position = sent.iter().position(|sent| sent.signal() == info.signal());
                 return position.map_or(Siginfo::new(info.signal(), SI_KERNEL), |index| sent.remove(index));
             }
-            // With others, the sender itself says who it is.
+            // For the remaining codes, the sender fills in its own identity, so only these two need translation.
             libc::SI_USER | libc::SI_TKILL => {
                 info.write_i32(PID_OFFSET, self.virtual_pid_for_host_pid(node, info.read_i32(PID_OFFSET)));
                 info.write_i32(UID_OFFSET, VIRTUAL_UID as i32);
@@ -130,7 +131,7 @@ impl Engine {
         info
     }
 
-    /// The number by which programs of a node know, or knew, this process.
+    /// Returns the virtual PID of a live or exited process on a node, or 0 if the host PID is unknown.
     pub(crate) fn virtual_pid_for_host_pid(&self, node: NodeId, host_pid: i32) -> i32 {
         let live_process =
             self.tasks.processes.values().find(|process| process.pid.as_raw() == host_pid && process.node == node);

@@ -1,4 +1,5 @@
-//! `signalfd`: an event descriptor stands for it, since the kernel tells the engine of its own signals only, not of the program's.
+//! Emulates `signalfd` with an eventfd. When the engine polls a real signalfd, the kernel reports the engine's own
+//! signals instead of the program's.
 
 use nix::errno::Errno;
 use nix::unistd::Pid;
@@ -34,23 +35,23 @@ impl Engine {
         Ok(Action::Return(i64::from(fd)))
     }
 
-    /// Makes the descriptors of a process ready whose signals are pending.
+    /// Makes each signalfd of a process readable if a signal in its mask is pending.
     pub(crate) fn notify_signalfds(&mut self, id: ProcessId) {
         let process = &self.tasks.processes[&id];
         for EventFile { copy, signals, .. } in process.event_files.values() {
             if signals.is_some_and(|mask| has_pending_signal(process.pid, mask)) {
-                // It is ready already when this fails.
+                // If the write fails, the descriptor is already readable.
                 let _ = nix::unistd::write(copy, &1_u64.to_le_bytes());
                 self.nodes[process.node.0].may_be_ready = true;
             }
         }
     }
 
-    /// Takes the next signal, as a read of the descriptor does.
+    /// Handles a `read` on a signalfd by dequeuing the next pending signal in `mask`.
     pub(crate) fn read_signalfd(&mut self, call: &Call, mask: u64) -> Result<Action, CallError> {
         let eventfd = self.copy_descriptor(call, call.int_arg(0))?;
         if !has_pending_signal(call.tid, mask) {
-            // The signal that made the descriptor ready may have been taken in another way.
+            // The signal that made the descriptor readable may have been consumed in another way.
             drain(&eventfd)?;
             let nonblocking = self.descriptor(call, call.int_arg(0))?.nonblocking;
             return if nonblocking { Err(Errno::EAGAIN.into()) } else { self.wait_for_input(call) };
@@ -58,7 +59,7 @@ impl Engine {
         if (call.args[2] as usize) < SIGNALFD_SIGINFO_BYTES {
             return Err(Errno::EINVAL.into());
         }
-        // the mask, a time-out of zero, and room for what the kernel tells of the signal
+        // The scratch memory holds the mask, a zero timeout, and space for the `siginfo_t`.
         let scratch_address = self.node(call).clock.write_scratch(&[&mask.to_le_bytes()[..], &[0; 16 + 128]].concat());
         debug_assert!(scratch_address > CLOCK_PAGE_ADDRESS);
         let signal = self.inject_syscall(
@@ -78,7 +79,7 @@ impl Engine {
     }
 }
 
-/// Whether one of these signals waits for the process to take it.
+/// Returns whether any signal in `mask` is pending for the thread.
 fn has_pending_signal(tid: Pid, mask: u64) -> bool {
     SignalStatus::read(tid).is_some_and(|signals| signals.pending() & mask != 0)
 }

@@ -1,4 +1,4 @@
-//! Signals that programs send: the kernel delivers them, when the engine has found out who takes them.
+//! Handles signals that programs send. The engine determines the recipient, and the kernel delivers the signal.
 
 use std::fs;
 
@@ -31,17 +31,17 @@ impl Engine {
         }
     }
 
-    /// What a process does at the signal of its children.
+    /// Handles `rt_sigaction`, and records whether the process sets `SA_NOCLDSTOP` for `SIGCHLD`.
     pub(crate) fn handle_sigaction(&mut self, call: &Call) -> Result<Action, CallError> {
         if call.int_arg(0) == libc::SIGCHLD && call.args[1] != 0 {
-            // after the address of the handler
+            // `sa_flags` follows the handler address.
             let flags = call.memory().read_u64(call.args[1] + 8)?;
             self.process(call).ignores_child_stops = flags & libc::SA_NOCLDSTOP as u64 != 0;
         }
         Ok(Action::Kernel)
     }
 
-    /// `rt_sigtimedwait`: it waits for signals that are blocked otherwise.
+    /// Handles `rt_sigtimedwait`, which waits for signals that are otherwise blocked.
     fn handle_sigtimedwait(&mut self, call: &Call) -> Result<Action, CallError> {
         let wait_mask = call.memory().read_u64(call.args[0])?;
         if SignalStatus::read(call.tid).is_some_and(|signals| signals.pending() & wait_mask != 0) {
@@ -55,7 +55,7 @@ impl Engine {
         Ok(Action::Wait(Wait::Signal, deadline))
     }
 
-    /// `kill` and its relatives.
+    /// Handles `kill` and the related system calls.
     fn send_signal(&mut self, call: &Call) -> Result<Action, CallError> {
         let target_id = call.int_arg(0);
         if matches!(call.number, S::kill) && call.int_arg(1) == 0 && self.tasks.is_zombie(call.node, target_id) {
@@ -93,7 +93,7 @@ impl Engine {
         Ok(Action::KernelThen(registers, ExitAction::Signalled(process)))
     }
 
-    /// `kill` of a process group, or of all processes of the node but the caller's.
+    /// Handles a `kill` that targets a process group, or every process on the node except the caller.
     fn signal_group(&mut self, call: &Call) -> Result<Action, CallError> {
         let (target_id, signal) = (call.int_arg(0), call.int_arg(1));
         let group = if target_id == 0 { self.process(call).group } else { -target_id };
@@ -109,7 +109,7 @@ impl Engine {
         if targets.is_empty() {
             return Err(Errno::ESRCH.into());
         }
-        // Whoever is in the group itself comes last: it may end.
+        // Signal the caller last, because the signal may terminate it.
         let (caller, other_targets): (Vec<_>, Vec<_>) = targets.into_iter().partition(|&id| id == call.process);
         for id in other_targets {
             if !self.apply_job_control_signal(id, signal) {
@@ -127,10 +127,11 @@ impl Engine {
         }
     }
 
-    /// The kernel has sent a signal: who takes it runs next, and whom it killed is buried before anybody runs.
+    /// Updates the engine after the kernel has sent a signal. The recipient runs next. If the signal killed the
+    /// recipient, it is removed before any other thread runs.
     pub(crate) fn after_signal_sent(&mut self, target: ProcessId) -> Result<(), CallError> {
         let Some(process) = self.tasks.processes.get(&target) else { return Ok(()) };
-        // SIGKILL works at once, also on a process that stands.
+        // SIGKILL takes effect immediately, even on a stopped process.
         let is_dying = |signals: SignalStatus| signals.is_dead || signals.pending() & signal_bit(libc::SIGKILL) != 0;
         let (pid, virtual_pid) = (process.pid, process.virtual_pid);
         if SignalStatus::read(pid).is_none_or(is_dying) {
@@ -140,7 +141,7 @@ impl Engine {
         Ok(())
     }
 
-    /// The number of the process behind a descriptor, also of a child that has ended.
+    /// Returns the virtual PID of the process that a pidfd refers to. The process can be a child that has exited.
     pub(crate) fn virtual_pid_from_pidfd(&self, call: &Call, descriptor: i32) -> Result<i32, Errno> {
         let pid = host_pid_from_pidfd(call, descriptor)?;
         let child = self.tasks.processes[&call.process].zombie_children.iter().find(|(_, child)| child.pid == pid);
@@ -152,7 +153,8 @@ impl Engine {
             .ok_or(Errno::ECHILD)
     }
 
-    /// A signal is about to come to a thread: says which one, or 0 if the engine has seen to it.
+    /// Handles a signal that is about to be delivered to a thread. Returns the signal to deliver, or 0 if the engine
+    /// has handled it.
     pub(crate) fn prepare_signal_delivery(&mut self, id: ThreadId, signal: i32) -> Result<i32, Error> {
         let thread = self.thread(id);
         let (tid, process, entry) = (thread.tid, thread.process, thread.entry_registers);
@@ -160,7 +162,7 @@ impl Engine {
             crate::engine::turn::ignore_esrch(ptrace::setregs(tid, processor::finish_syscall(&entry, -restart_errno)))?;
         }
         if signal == libc::SIGSTOP {
-            // The engine sends this to look at a thread, and nobody else does.
+            // Only the engine sends a real SIGSTOP, which it uses to inspect a thread.
             return Ok(0);
         }
         if is_stop_signal(signal) && self.apply_job_control_signal(process, signal) {
@@ -187,7 +189,8 @@ impl Engine {
         Ok(signal)
     }
 
-    /// A signal came while a thread did something for the engine: it comes again when that is done.
+    /// Saves a signal that arrived while the thread was running a call for the engine. The signal is sent again after
+    /// that call.
     pub(crate) fn postpone_signal(&mut self, call: &Call) {
         if let Ok(info) = sys::siginfo(call.tid)
             && info.signal() != libc::SIGSTOP
@@ -205,7 +208,8 @@ impl Engine {
         }
     }
 
-    /// Stops a process, or lets it go on, if that is what this signal does to it. Says whether nothing is left to do.
+    /// Stops or continues a process if the signal has that effect. Returns `true` if the signal needs no further
+    /// handling.
     fn apply_job_control_signal(&mut self, id: ProcessId, signal: i32) -> bool {
         let process = self.tasks.processes.get_mut(&id).expect("signals are only sent to live processes");
         let (pid, stopped) = (process.pid, process.stopped);
@@ -241,14 +245,14 @@ impl Engine {
     }
 }
 
-/// A process was stopped or goes on: see `waitid(2)`.
+/// A report that a process has stopped or continued. See `waitid(2)`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ChildStateChange {
     pub(crate) code: i32,
     pub(crate) status: i32,
 }
 
-/// The real number of the process that a descriptor stands for.
+/// Returns the host PID of the process that a pidfd refers to.
 fn host_pid_from_pidfd(call: &Call, descriptor: i32) -> Result<Pid, Errno> {
     let text = fs::read_to_string(format!("/proc/{}/fdinfo/{descriptor}", call.tid)).map_err(|_| Errno::EBADF)?;
     let pid = text.lines().find_map(|line| line.strip_prefix("Pid:")).and_then(|pid| pid.trim().parse().ok());
@@ -272,7 +276,7 @@ fn wait_for_signal(engine: &mut Engine, call: &Call, mask: Option<u64>) -> Actio
     Action::Wait(Wait::Signal, None)
 }
 
-/// `rt_sigtimedwait` took a signal.
+/// Translates the `siginfo_t` that `rt_sigtimedwait` wrote to the program's memory.
 fn finish_sigtimedwait(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if result > 0 && call.args[1] != 0 {
         let info = engine.translate_siginfo(call.process, Siginfo(call.memory().read(call.args[1])?));

@@ -1,18 +1,20 @@
-//! Threads that wait for another one without a system call, such as spin locks and busy queues: while one runs, no other could end its wait.
+//! Detects threads that busy-wait without making system calls, for example on a spin lock or a polled queue. Only one
+//! thread runs at a time, so such a wait could otherwise never end.
 //!
-//! When a thread has been silent for long, it is led from instruction to instruction. If its registers come back to where they were, again
-//! and again, only others can end its loop, so it waits until its node has done something. When that was found out depends on the real
-//! machine, and what comes of it does not: the loop has no memory. From then on a breakpoint tells when a thread of the process comes there.
+//! The engine single-steps a thread that has made no system call for a long time. If the registers repeat on every
+//! iteration, only another thread can end the loop, so the thread is suspended until something happens on its node. The
+//! moment of detection depends on the host, but the outcome does not, because the loop has no state. A breakpoint then
+//! catches any thread of the process that reaches the same loop.
 //!
-//! A long loop, or one that counts its rounds without looking at the count, may take locks on its way. It makes way for a while, each time at
-//! another place, which hangs on the loop alone.
+//! A long loop, or a loop that increments a counter without reading it, may take locks. Such a loop yields for a fixed
+//! time. It yields at a different instruction each time, and the choice of instruction depends only on the loop.
 //!
-//! If registers change from round to round, [`crate::engine::endless_loops`] may still prove that the loop cannot end by itself. Such a loop
-//! makes way in the same manner, and also continues as soon as the memory that it reads has changed.
+//! If the registers change between iterations, [`crate::engine::endless_loops`] may still prove that the loop cannot
+//! end by itself. Such a loop yields in the same way, and also resumes as soon as the memory that it reads changes.
 //!
-//! Any other loop looks like a computation, and no seed determines a point at which to preempt it. So the engine lets
-//! it run. Only when it is halfway to being killed for [`Bounds::silence`](crate::Bounds::silence) does the engine preempt it, and report that
-//! the run may not replay.
+//! Any other loop looks like a computation and has no deterministic preemption point, so the engine lets it run. Once
+//! the thread is halfway to being killed for exceeding [`Bounds::silence`](crate::Bounds::silence), the engine preempts
+//! it and reports that the run may not replay.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -31,11 +33,12 @@ use crate::engine::tasks::{Thread, ThreadId, Wait};
 use crate::engine::turn::ignore_esrch;
 use crate::error::Error;
 
-/// The longest loop that gets a breakpoint, in instructions: an interpreter takes hundreds for an empty one. Each further look at a silent
-/// thread finds loops that are so much longer.
+/// The maximum length, in instructions, of a loop that gets a breakpoint. An interpreter needs hundreds of instructions
+/// for an empty loop. Each further inspection of a thread extends the search by this many instructions.
 const MAX_LOOP_INSTRUCTIONS: usize = 1000;
 
-/// A loop whose registers came back so often looks at no counter, not in memory either: comparing it would change the flags.
+/// The number of iterations for which the registers must repeat. Such a loop does not test a counter, even one in
+/// memory, because the comparison would change the flags.
 const CONFIRMATION_ITERATIONS: usize = 16;
 
 /// After the first preemption on a node, the run is already nondeterministic. Later preemptions come after this much CPU time.
@@ -48,35 +51,38 @@ pub(crate) const PREEMPTION: &str =
 /// The search for a loop covers at most this many times [`MAX_LOOP_INSTRUCTIONS`] instructions.
 const MAX_INSPECTIONS: u32 = 8;
 
-/// A thread that makes way waits for this long.
+/// The simulated time for which a thread waits when it yields.
 const YIELD_DURATION: Duration = Duration::from_millis(100);
 
-/// From one place at which a loop makes way to the next: a prime above the length of any, so that each place has its turn.
+/// The distance between a loop's successive yield points. It is a prime larger than any loop length, so every point is
+/// eventually chosen.
 const YIELD_POINT_STRIDE: usize = 10_007;
 
-/// Processors have no more breakpoints.
+/// The number of hardware breakpoints that the CPU provides.
 const MAX_BREAKPOINTS: usize = 4;
 
-/// Where threads of a process wait by spinning, and how many instructions a round takes.
+/// A spin loop that has been detected in a process.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct SpinLoop {
+    /// The address of the instruction that has the breakpoint.
     address: u64,
+    /// The number of instructions in one iteration.
     loop_length: usize,
 }
 
-/// What becomes of a thread that was led from instruction to instruction.
+/// The state of a thread after the engine has single-stepped it.
 #[derive(Debug)]
 pub(crate) enum StepOutcome {
-    /// It goes on.
+    /// The thread can continue to run.
     Continue,
-    /// It waits.
+    /// The thread has been suspended.
     Suspended,
-    /// It stopped for another reason, which is still to be seen to.
+    /// The thread stopped for another reason. The caller must handle the stop.
     Stopped(Pid, Stop),
 }
 
 impl Engine {
-    /// A thread is silent for long: finds out whether it waits by spinning, and lets it wait then.
+    /// Inspects a thread that has made no system call for `time_since_syscall`, and suspends it if it is spinning.
     pub(crate) fn detect_spin_loop(
         &mut self,
         id: ThreadId,
@@ -119,7 +125,7 @@ impl Engine {
         if has_counter || loop_length > MAX_LOOP_INSTRUCTIONS {
             return self.yield_in_loop(id, visited_once(path.iter().map(point)), time_since_syscall);
         }
-        // Who does not have to wait never comes to the instruction that is made for this.
+        // Prefer the address of a `pause` instruction, because a thread reaches it only when it has to wait.
         let addresses = || path.iter().map(|registers| registers.rip);
         let pause = addresses().find(|&address| memory.read(address).is_ok_and(|code| code == PAUSE));
         let address = pause.or(addresses().max()).expect("the instruction path is not empty");
@@ -141,7 +147,8 @@ impl Engine {
         Ok(self.suspend_spinning_thread(id, spin))
     }
 
-    /// Handles a thread whose registers change from round to round of `path`. It makes way if the changes cannot end its loop.
+    /// Handles a thread whose registers change between iterations of `path`. The thread yields if the changes cannot
+    /// end its loop.
     fn inspect_changing_loop(
         &mut self,
         id: ThreadId,
@@ -169,11 +176,12 @@ impl Engine {
         Ok(outcome)
     }
 
-    /// A thread came to a breakpoint, or waits there: says whether it spins still.
+    /// Checks whether a thread at a spin loop's breakpoint is still spinning, by stepping through one iteration.
+    /// Suspends the thread if so.
     pub(crate) fn recheck_spin_loop(&mut self, id: ThreadId, spin: SpinLoop) -> Result<StepOutcome, Error> {
         let tid = self.tasks.threads[&id].tid;
         let start = read_registers(tid)?;
-        // None of them may stop it on its way round.
+        // Clear the breakpoints so that they do not interrupt the iteration.
         sys::set_breakpoints(tid, &[]);
         self.thread(id).breakpoint_count = 0;
         if let stopped @ StepOutcome::Stopped(..) = self.single_step(id, spin.loop_length)? {
@@ -185,7 +193,7 @@ impl Engine {
         Ok(StepOutcome::Continue)
     }
 
-    /// The place at which a thread stands, if threads of its process spin there.
+    /// Returns the known spin loop at the thread's current instruction, if there is one.
     pub(crate) fn known_spin(&self, id: ThreadId) -> Result<Option<SpinLoop>, Error> {
         let thread = &self.tasks.threads[&id];
         let known_spins = &self.tasks.processes[&thread.process].spin_loops;
@@ -196,7 +204,8 @@ impl Engine {
         Ok(known_spins.iter().find(|spin| spin.address == address).copied())
     }
 
-    /// Sets the breakpoints of a thread that is about to run, and lets it pass the one at which it may stand.
+    /// Sets breakpoints on the known spin loops before a thread resumes. If the thread is stopped at one of them, the
+    /// resume flag lets it continue past that breakpoint.
     pub(crate) fn set_spin_breakpoints(&mut self, id: ThreadId) -> Result<(), Error> {
         let thread = &self.tasks.threads[&id];
         let tid = thread.tid;
@@ -205,7 +214,7 @@ impl Engine {
             return Ok(());
         }
         let addresses: Vec<u64> = spins.iter().map(|spin| spin.address).collect();
-        // Where a machine has none, each wait takes its time to be found out.
+        // On a host without hardware breakpoints, each spin wait must be detected again, which is slower.
         sys::set_breakpoints(tid, &addresses);
         self.thread(id).breakpoint_count = addresses.len();
         let start = read_registers(tid)?;
@@ -234,8 +243,8 @@ impl Engine {
         self.yield_to_other_threads(id)
     }
 
-    /// Lets a thread make way at one of the `points` that each round of its loop passes. The first choice is in the outermost function, which
-    /// holds the fewest locks.
+    /// Steps a thread to one of the `points` that every iteration of its loop passes, and makes it yield there. The
+    /// first choice is in the outermost function, which holds the fewest locks.
     fn yield_in_loop(
         &mut self,
         id: ThreadId,
@@ -267,7 +276,7 @@ impl Engine {
         StepOutcome::Suspended
     }
 
-    /// Leads a thread over so many instructions.
+    /// Single-steps a thread through the given number of instructions.
     fn single_step(&self, id: ThreadId, instructions: usize) -> Result<StepOutcome, Error> {
         let tid = self.tasks.threads[&id].tid;
         let mut remaining = instructions;
@@ -283,7 +292,7 @@ impl Engine {
         Ok(StepOutcome::Continue)
     }
 
-    /// Whether anything but the thread itself can change what it sees: another thread of its node, or a timer's signal.
+    /// Returns whether another thread of the node or a timer signal could change the state that this thread observes.
     fn can_be_unblocked(&self, id: ThreadId) -> bool {
         let thread = &self.tasks.threads[&id];
         let may_run = |wait: &Option<Wait>| !matches!(wait, Some(Wait::Child | Wait::VforkChild(_)));
@@ -299,13 +308,15 @@ pub(crate) fn has_new_input(thread: &Thread) -> bool {
     thread.spin_inputs.iter().any(|(address, bytes)| memory.read_bytes(*address, bytes.len()).as_ref() != Ok(bytes))
 }
 
-/// Whether a thread is where it was, but for flags that its next instruction does not look at: adding to a counter sets them.
+/// Returns whether two register sets are equal, ignoring the flags if the next instruction does not read them.
+/// Incrementing a counter changes the flags.
 fn registers_match(memory: Memory, current: &Registers, earlier: &Registers) -> bool {
     Registers { eflags: earlier.eflags, ..*current } == *earlier
         && (current.eflags == earlier.eflags || memory.read::<8>(current.rip).is_ok_and(|code| !reads_flags(&code)))
 }
 
-/// A breakpoint sets a flag, which is none of the program's.
+/// Reads a thread's registers without the resume flag, which is set by breakpoints and is not part of the program's
+/// state.
 fn read_registers(tid: Pid) -> Result<Registers, Error> {
     let current = ptrace::getregs(tid).map_err(Error::system("reading registers"))?;
     Ok(Registers { eflags: current.eflags & !RESUME_FLAG, ..current })

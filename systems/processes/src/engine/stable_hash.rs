@@ -7,7 +7,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use siphasher::sip::SipHasher13;
 
-/// Returns the hash from which a node's machine id is made.
+/// Returns the hash from which a node's machine ID is derived.
 pub(crate) fn hash_name(name: &str) -> u64 {
     SipHasher13::new().hash(&[name.as_bytes(), &[0xff]].concat())
 }

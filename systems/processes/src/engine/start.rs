@@ -1,4 +1,4 @@
-//! How a program starts: traced, with the cluster's clock in the place of the machine's.
+//! Starts a program under `ptrace`, with the cluster's simulated clock in place of the host's clock.
 
 use std::fs::File;
 use std::io;
@@ -28,17 +28,18 @@ use crate::error::Error;
 use crate::program::{NodeId, Program};
 
 impl Engine {
-    /// Whether programs have the same addresses in every run here. Docker's default rules forbid it: then runs differ where a program
-    /// shows an address, or numbers that come of one.
+    /// Returns whether address space layout randomization can be disabled on this host. Docker's default seccomp
+    /// profile forbids it. In that case, runs differ wherever a program exposes an address or a value derived from one.
     pub fn can_disable_aslr() -> bool {
         let Ok(original_persona) = personality::get() else { return false };
         let can_disable = personality::set(original_persona | Persona::ADDR_NO_RANDOMIZE).is_ok();
-        // It was so before.
+        // Restoring the original personality is not expected to fail.
         let _ = personality::set(original_persona);
         can_disable
     }
 
-    /// Starts a program on a node, in the node's folder. What it did before comes with the next [`Engine::run`].
+    /// Starts a program on a node, with the node's directory as its working directory. Events from before this call are
+    /// returned by the next [`Engine::run`].
     pub fn start(&mut self, node: NodeId, program: &Program) -> Result<(), Error> {
         let name = program.host_path().display().to_string();
         let start_error = |error: io::Error| Error::NotStarted { program: name.clone(), error };
@@ -76,7 +77,7 @@ impl Engine {
                 image,
             },
         );
-        // It has closed its copies of our descriptors when it stops for the first time.
+        // The child has closed its copies of the engine's descriptors by the time it first stops.
         let (pid, stop) = Engine::between_runs(|| {
             let pid = Pid::from_raw(command.spawn()?.id() as i32);
             Ok((pid, sys::wait(Some(pid))))
@@ -92,7 +93,7 @@ impl Engine {
         self.register_started_process(node, pid, program)
     }
 
-    /// The program has been loaded and stands at its first instruction.
+    /// Registers a new process with the engine. The program has been loaded and is stopped at its first instruction.
     fn register_started_process(&mut self, node: NodeId, pid: Pid, program: &Program) -> Result<(), Error> {
         let options = Options::PTRACE_O_EXITKILL
             | Options::PTRACE_O_TRACESECCOMP
@@ -118,7 +119,8 @@ impl Engine {
         self.prepare_loaded_program(id)
     }
 
-    /// Gives a program that was just loaded its clock, and random numbers of the run's seed.
+    /// Maps the clock pages into a newly loaded program, redirects its vDSO clock functions, and replaces its
+    /// `AT_RANDOM` bytes with seeded ones.
     pub(crate) fn prepare_loaded_program(&mut self, id: ThreadId) -> Result<(), Error> {
         let Thread { tid, node, .. } = self.tasks.threads[&id];
         let memory = Memory(tid);
@@ -146,7 +148,8 @@ impl Engine {
     }
 }
 
-/// What the program's standard input and output are, and the engine's ends of them.
+/// Creates the pipes for a program's standard input and output. Returns the program's stdin, the program's stdout and
+/// the engine's ends.
 fn create_stdio_pipes() -> io::Result<(OwnedFd, OwnedFd, StdioPipes)> {
     let (stdin_reader, stdin_writer) = io::pipe()?;
     let (output, stdout_writer) = io::pipe()?;
@@ -170,9 +173,15 @@ fn create_stdio_pipes() -> io::Result<(OwnedFd, OwnedFd, StdioPipes)> {
     ))
 }
 
-/// Traces every call but those that the kernel does alone, and the one that loads the program or tells that it failed: nobody answers a trace
-/// before it. The kernel also knows a process's own limits, which Redis asks for with each sync, the flags of descriptors and what signals do,
-/// but for those of children, and takes part of the memory for programs, unless they change a file there.
+/// Builds the seccomp filter. The filter traces every system call except the following:
+///
+/// - The calls that the kernel handles without the engine.
+/// - The `execve` that loads the program and the `exit_group` that reports a failed load, because no tracer handles
+///   seccomp stops yet.
+/// - `prlimit64` on the calling process, which Redis calls on every sync.
+/// - `fcntl` with `F_GETFD`, `F_SETFD` or `F_GETFL`.
+/// - `rt_sigaction` for signals other than `SIGCHLD`.
+/// - `mmap`, unless it creates a shared, writable mapping of a program's file.
 fn build_seccomp_filter(image: &Image) -> io::Result<BpfProgram> {
     let arg_rule = |arg_index, length, operator, value| {
         SeccompCondition::new(arg_index, length, operator, value)
@@ -207,7 +216,8 @@ fn build_seccomp_filter(image: &Image) -> io::Result<BpfProgram> {
     Ok([stub_filter_prefix(), filter].concat())
 }
 
-/// A system call of a thread that stands at the first instruction of its program.
+/// Injects a system call into a thread that is stopped at its program's first instruction. Restores the code and the
+/// registers afterward.
 fn inject_syscall_at_entry(tid: Pid, number: u64, arguments: [u64; 6]) -> Result<u64, Errno> {
     let start = ptrace::getregs(tid)?;
     let original_code = Memory(tid).read::<2>(start.rip)?;
@@ -224,7 +234,7 @@ fn inject_syscall_at_entry(tid: Pid, number: u64, arguments: [u64; 6]) -> Result
     if (1..4096).contains(&error) { Err(Errno::from_raw(error as i32)) } else { Ok(result) }
 }
 
-/// Writes where the program itself may not.
+/// Writes to a program's memory with `ptrace`, which also works on read-only pages.
 pub(crate) fn poke(tid: Pid, address: u64, bytes: &[u8]) -> Result<(), Errno> {
     for (index, chunk) in bytes.chunks(8).enumerate() {
         let word_address = address + index as u64 * 8;
@@ -235,7 +245,8 @@ pub(crate) fn poke(tid: Pid, address: u64, bytes: &[u8]) -> Result<(), Errno> {
     Ok(())
 }
 
-/// What the kernel tells a program that starts, above its arguments and its environment: kinds and values.
+/// Reads the auxiliary vector as `(type, value)` pairs. The kernel places it on the initial stack, above the arguments
+/// and the environment.
 fn read_auxv(memory: Memory, stack: u64) -> Result<Vec<(u64, u64)>, Errno> {
     let mut address = stack + 8 * (memory.read_u64(stack)? + 2);
     while memory.read_u64(address)? != 0 {

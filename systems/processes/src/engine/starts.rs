@@ -1,23 +1,25 @@
-//! No process starts while an engine of this process runs.
+//! Prevents child processes from being spawned while any engine in this process is running.
 //!
-//! Between `fork` and `exec` a new process has copies of all our descriptors, those of engines on other threads too. A pipe whose last
-//! copy an engine closes in that moment seems open until the new process has closed its own, which is sooner in one run than in the next.
+//! Between `fork` and `exec`, a child holds copies of all descriptors, including the descriptors of engines on other
+//! threads. If an engine closes a pipe during that window, the pipe stays open until the child closes its copy. That
+//! timing varies between runs.
 
 use std::sync::{PoisonError, RwLock, RwLockReadGuard};
 
 use crate::engine::Engine;
 
-/// Engines that run read, and whoever starts a process writes. It guards no data, so a panic leaves nothing broken behind it.
+/// A running engine holds the read lock, and code that spawns a process holds the write lock. The lock guards no data,
+/// so poisoning can be ignored.
 static SPAWN_LOCK: RwLock<()> = RwLock::new(());
 
-/// While this is held, no process starts.
+/// Returns a guard that prevents processes from being spawned while it is held.
 pub(crate) fn block_spawns() -> RwLockReadGuard<'static, ()> {
     SPAWN_LOCK.read().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Engine {
-    /// Does `work`, which starts a process of the caller's own, while no engine of this process runs:
-    /// `Engine::between_runs(|| command.output())`. Without it, a run on another thread may differ from others of its seed.
+    /// Calls `work` while no engine in this process is running. Use this function to spawn your own processes:
+    /// `Engine::between_runs(|| command.output())`. Otherwise, a run on another thread may become nondeterministic.
     pub fn between_runs<T>(work: impl FnOnce() -> T) -> T {
         let _guard = SPAWN_LOCK.write().unwrap_or_else(PoisonError::into_inner);
         work()

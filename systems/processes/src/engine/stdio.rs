@@ -1,4 +1,4 @@
-//! The standard input and output of programs that talk to whoever runs them.
+//! Connects a program's standard input and output to the engine's caller through pipes.
 
 use std::collections::VecDeque;
 use std::fs::File;
@@ -8,21 +8,23 @@ use crate::engine::Engine;
 use crate::event::Event;
 use crate::program::NodeId;
 
-/// The standard input and output of a program, as its node's engine holds them.
+/// The engine's ends of the pipes for a program's standard input and output.
 #[derive(Debug)]
 pub(crate) struct StdioPipes {
-    /// Our end of its input, until that ends.
+    /// The write end of the program's standard input, or `None` once it is closed.
     pub(crate) input: Option<File>,
-    /// What does not fit into the pipe yet.
+    /// Input that does not fit into the pipe yet.
     pub(crate) pending_input: VecDeque<u8>,
+    /// Whether to close standard input once all pending input has been written.
     pub(crate) close_input_when_drained: bool,
     pub(crate) output: File,
     pub(crate) output_inode: u64,
+    /// Output that has not been reported as an event yet.
     pub(crate) pending_output: Vec<u8>,
 }
 
 impl Engine {
-    /// Adds to the standard input of a node's program. One that has ended misses it.
+    /// Writes to the standard input of a node's program. The bytes are discarded if the program has exited.
     pub fn write_input(&mut self, node: NodeId, bytes: &[u8]) {
         if let Some(pipes) = &mut self.nodes[node.0].talk {
             pipes.pending_input.extend(bytes);
@@ -31,7 +33,7 @@ impl Engine {
         self.nodes[node.0].may_be_ready = true;
     }
 
-    /// Ends the standard input of a node's program.
+    /// Closes the standard input of a node's program, after any pending input has been written.
     pub fn end_input(&mut self, node: NodeId) {
         if let Some(pipes) = &mut self.nodes[node.0].talk {
             pipes.close_input_when_drained = true;
@@ -40,12 +42,13 @@ impl Engine {
         self.nodes[node.0].may_be_ready = true;
     }
 
-    /// Takes what programs have printed.
+    /// Reports the programs' new standard output as events.
     pub(crate) fn collect_stdout(&mut self) {
         for (index, node) in self.nodes.iter_mut().enumerate().filter(|(_, node)| node.may_be_ready) {
             let Some(pipes) = &mut node.talk else { continue };
             pipes.flush();
-            // The pipe holds only what came past the engine, by `sendfile`. It is empty or ends when this fails.
+            // The pipe holds only output that bypassed the engine through `sendfile`. An error means that the pipe is
+            // empty or closed.
             let _ = pipes.output.read_to_end(&mut pipes.pending_output);
             if !pipes.pending_output.is_empty() {
                 let bytes = std::mem::take(&mut pipes.pending_output);
@@ -56,14 +59,14 @@ impl Engine {
 }
 
 impl StdioPipes {
-    /// Gives the program as much as the pipe has room for.
+    /// Writes as much pending input as fits into the pipe.
     fn flush(&mut self) {
         let Some(input) = &mut self.input else { return };
         while !self.pending_input.is_empty() {
             match input.write(self.pending_input.as_slices().0) {
                 Ok(written) => drop(self.pending_input.drain(..written)),
                 Err(error) if error.kind() == std::io::ErrorKind::WouldBlock => return,
-                // The program has closed it.
+                // The program has closed its standard input.
                 Err(_) => self.pending_input.clear(),
             }
         }

@@ -1,4 +1,5 @@
-//! The system calls that no safe wrapper has: every `unsafe` of this crate, each with its reason.
+//! Wraps the system calls that have no suitable safe wrapper. This module contains all of the crate's `unsafe` code,
+//! each block with its justification.
 #![expect(
     unsafe_code,
     reason = "tracing needs what happens between fork and exec, and stops by real-time signals, which nix can't tell"
@@ -28,41 +29,46 @@ use crate::engine::scripts::Launch;
 use crate::engine::siginfo::Siginfo;
 use crate::program::Program;
 
-/// The descriptors by which a traced process reaches its node's folder, its clock, and the engine, to which it sends copies.
+/// The reserved descriptor through which a traced process accesses its node's directory.
 pub(crate) const NODE_DIR_FD: RawFd = 1021;
+/// The reserved descriptor for the shared pages that hold the node's clock.
 pub(crate) const PAGE_FD: RawFd = 1022;
+/// The reserved descriptor for the socket over which a traced process sends copies of its descriptors to the engine.
 pub(crate) const CHANNEL_FD: RawFd = 1023;
 
-/// No program needs more, and one limit on all machines is one answer to `getrlimit`.
+/// The `RLIMIT_NOFILE` of traced programs. It is enough for every program, and a fixed limit makes `getrlimit` return
+/// the same value on every host.
 const MAX_OPEN_FILES: u64 = 4096;
 
-/// The status of an exit that nobody answers yet. The kernel looks at its lower half only.
+/// A flag in the exit status that lets `exit_group` bypass the seccomp filter before the engine handles seccomp stops.
+/// The kernel ignores the upper 32 bits of the status.
 pub(crate) const UNTRACED_EXIT: u64 = 1 << 32;
 
-/// What a program finds when it starts, besides its arguments and files.
+/// The descriptors, restrictions and program image with which a traced process starts.
 pub(crate) struct SpawnConfig {
     pub(crate) dir: OwnedFd,
     pub(crate) clock_page_fd: RawFd,
     pub(crate) channel_fd: RawFd,
     pub(crate) filter: BpfProgram,
-    /// No file may grow larger.
+    /// The maximum size of any file that the program writes (`RLIMIT_FSIZE`).
     pub(crate) file_size_bytes: u64,
     /// The Landlock ruleset that restricts its writes, if the kernel supports one.
     pub(crate) landlock: Option<OwnedFd>,
     pub(crate) image: Image,
 }
 
-/// A program with its arguments and variables, as `execve` wants them.
+/// A program's path, arguments and environment, in the format that `execve` takes.
 pub(crate) struct Image {
     path: CString,
-    /// What the addresses below point to.
+    /// Owns the strings that the two pointer arrays below point to.
     _strings: Vec<CString>,
     argv: Vec<usize>,
     envp: Vec<usize>,
 }
 
 impl Image {
-    /// An `Err` if one of them has a zero in it.
+    /// Builds the arguments for `execve`. Fails if the path, an argument or an environment variable contains a null
+    /// byte.
     pub(crate) fn new(program: &Program, launch: Option<Launch>) -> io::Result<Image> {
         let program_path = program.path.as_os_str().as_bytes().to_vec();
         let Launch { path, interpreter_arguments: mut first_arguments } =
@@ -84,14 +90,14 @@ impl Image {
         Ok(Image { path, _strings: strings, argv: arguments, envp })
     }
 
-    /// Where the path is in this process, and in the new one until the program has been loaded.
+    /// Returns the address of the path. The address is also valid in the forked child until `execve` loads the program.
     pub(crate) fn path_address(&self) -> u64 {
         self.path.as_ptr() as u64
     }
 }
 
-/// Makes `command` start a traced process that dies with this thread. It stops when the program has been loaded, or ends with the
-/// error as its status.
+/// Configures `command` to spawn a traced process that is killed when this thread exits. The process stops once the
+/// program is loaded. If loading fails, the process exits with the `errno` value as its status.
 pub(crate) fn configure_tracing(command: &mut Command, config: SpawnConfig) {
     let pre_exec_hook = move || {
         let check = |result: libc::c_int| if result < 0 { Err(io::Error::last_os_error()) } else { Ok(()) };
@@ -101,11 +107,12 @@ pub(crate) fn configure_tracing(command: &mut Command, config: SpawnConfig) {
         };
         set_limit(Resource::RLIMIT_FSIZE, config.file_size_bytes)?;
         set_limit(Resource::RLIMIT_CORE, 0)?;
-        // SAFETY: these calls take numbers only.
+        // SAFETY: these calls take no pointers.
         unsafe {
             check(libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL))?;
-            // Ctrl-C is not for the programs. In a session of their own they would wait longer for a busy processor: the kernel shares it
-            // out by sessions, and each system call passes it on twice.
+            // A new process group keeps Ctrl-C from reaching the programs. A new session would be slower on a busy
+            // host, because the kernel divides CPU time between sessions and each system call switches between tracer
+            // and tracee twice.
             check(libc::setpgid(0, 0))?;
             libc::umask(0o022);
             if let Some(ruleset) = &config.landlock {
@@ -113,11 +120,12 @@ pub(crate) fn configure_tracing(command: &mut Command, config: SpawnConfig) {
                 // Landlock is only a backstop, so the program still starts if a container forbids the call.
                 libc::syscall(libc::SYS_landlock_restrict_self, ruleset.as_raw_fd(), 0);
             }
-            // What our own caller left open is not for programs. Kernels before 5.11 can't hide it.
+            // Programs must not inherit descriptors that the engine's caller left open. This call has no effect before
+            // Linux 5.11.
             for (first, last) in [(3, NODE_DIR_FD - 1), (CHANNEL_FD + 1, RawFd::MAX)] {
                 libc::syscall(libc::SYS_close_range, first, last, libc::CLOSE_RANGE_CLOEXEC);
             }
-            // Containers forbid it. Then addresses differ from run to run, and few programs show them.
+            // Containers may forbid this call. Addresses then differ between runs, but few programs expose them.
             libc::personality(libc::ADDR_NO_RANDOMIZE as libc::c_ulong);
             check(libc::prctl(libc::PR_SET_TSC, libc::PR_TSC_SIGSEGV))?;
             check(libc::ptrace(libc::PTRACE_TRACEME, 0, 0, 0) as libc::c_int)?;
@@ -131,15 +139,16 @@ pub(crate) fn configure_tracing(command: &mut Command, config: SpawnConfig) {
         set_limit(Resource::RLIMIT_NOFILE, MAX_OPEN_FILES)?;
         seccompiler::apply_filter(&config.filter).map_err(|_| io::Error::last_os_error())?;
         let Image { path, argv: arguments, envp: variables, .. } = &config.image;
-        // From here on most calls fail until the engine follows them, those by which the standard library reports
-        // errors too. SAFETY: the lists end with zero, and what they point to lives in `config`.
+        // From here on, most system calls fail until the engine traces them. That includes the calls with which the
+        // standard library reports errors.
+        // SAFETY: both arrays are null-terminated, and `config` owns the strings that they point to.
         unsafe {
             libc::execve(path.as_ptr(), arguments.as_ptr().cast(), variables.as_ptr().cast());
             libc::syscall(libc::SYS_exit_group, UNTRACED_EXIT | Errno::last_raw() as u64);
         }
         Err(io::Error::last_os_error())
     };
-    // SAFETY: `pre_exec_hook` makes system calls only: it neither allocates nor locks between fork and exec.
+    // SAFETY: the closure only makes system calls. It neither allocates nor locks between `fork` and `exec`.
     unsafe { command.pre_exec(pre_exec_hook) };
 }
 
@@ -149,12 +158,13 @@ fn install_reserved_fds<const N: usize>(mut pairs: [(RawFd, RawFd); N]) -> Resul
     for (source, _) in &mut pairs {
         // A duplicate may get another reserved number. It stays open, so the next duplicate cannot get that number.
         while targets.contains(source) {
-            // SAFETY: the call takes numbers only.
+            // SAFETY: the call takes no pointers.
             *source = Errno::result(unsafe { libc::fcntl(*source, libc::F_DUPFD_CLOEXEC, 3) })?;
         }
     }
     for (source, target) in pairs {
-        // SAFETY: the call takes numbers only, and the process is about to be replaced, so nothing uses the old target.
+        // SAFETY: the call takes no pointers. The process image is about to be replaced, so nothing uses the old
+        // target.
         Errno::result(unsafe { libc::dup2(source, target) })?;
     }
     Ok(())
@@ -170,31 +180,32 @@ pub(crate) fn raise_descriptor_limit() {
     }
 }
 
-/// Why a traced thread stopped.
+/// The reason that a traced thread stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stop {
-    /// It ended, or its process did: as [`Exit`] of the leader says.
+    /// The thread or its process has exited. The [`Exit`] of the thread group leader is the status of the process.
     Exited(Exit),
-    /// It is about to get this signal.
+    /// The thread is about to receive this signal (signal-delivery-stop).
     Signal(i32),
-    /// It is at the end of a system call.
+    /// The thread is returning from a system call (syscall-exit-stop).
     SyscallExit,
-    /// `PTRACE_EVENT_…`.
+    /// The thread reported this `PTRACE_EVENT_*` event.
     Event(i32),
 }
 
-/// How a process ended.
+/// The exit status of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Exit {
     Code(i32),
     Signal(i32),
 }
 
-/// Waits until a thread that this thread traces stops, any or that one.
+/// Waits for a tracee of the calling thread to stop. Waits for any tracee if `target` is `None`.
 pub(crate) fn wait(target: Option<Pid>) -> Result<(Pid, Stop), Errno> {
     let mut status = 0;
     let target = target.map_or(-1, Pid::as_raw);
-    // SAFETY: the call writes `status`, which lives here. nix's own `waitpid` fails on real-time signals and loses the stop.
+    // SAFETY: `status` is valid for writes. The `waitpid` wrapper in nix is unsuitable, because it fails on real-time
+    // signals and loses the stop.
     let pid = unsafe { libc::waitpid(target, &raw mut status, libc::__WALL | libc::__WNOTHREAD) };
     let pid = Pid::from_raw(Errno::result(pid)?);
     let stop = if libc::WIFEXITED(status) {
@@ -211,35 +222,36 @@ pub(crate) fn wait(target: Option<Pid>) -> Result<(Pid, Stop), Errno> {
     Ok((pid, stop))
 }
 
-/// How far a stopped thread runs.
+/// Specifies how far a stopped thread runs when it is resumed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ResumeMode {
-    /// The next stop that the filter or a signal makes.
+    /// Runs until the seccomp filter or a signal stops the thread.
     Continue,
-    /// The end of the system call that it is in, at the latest.
+    /// Runs at most until the current system call returns.
     UntilSyscallExit,
-    /// One instruction.
+    /// Runs a single instruction.
     Step,
 }
 
-/// Lets a stopped thread run on, with this signal if it isn't 0.
+/// Resumes a stopped thread, and delivers `signal` unless it is 0.
 pub(crate) fn resume(tid: Pid, until: ResumeMode, signal: i32) -> Result<(), Errno> {
     let request = match until {
         ResumeMode::Continue => libc::PTRACE_CONT,
         ResumeMode::UntilSyscallExit => libc::PTRACE_SYSCALL,
         ResumeMode::Step => libc::PTRACE_SINGLESTEP,
     };
-    // SAFETY: these requests touch no memory of ours. nix's own take no real-time signals.
+    // SAFETY: these requests do not access this process's memory. The wrappers in nix do not accept real-time signals.
     Errno::result(unsafe { libc::ptrace(request, tid.as_raw(), 0, libc::c_long::from(signal)) }).map(drop)
 }
 
-/// Makes a thread stop before it comes to one of these places, four at most, and nowhere else.
+/// Replaces a thread's hardware breakpoints with breakpoints at these addresses. At most four are supported.
 pub(crate) fn set_breakpoints(tid: Pid, addresses: &[u64]) {
     let debugreg_offset = std::mem::offset_of!(libc::user, u_debugreg);
     let set_debug_register = |register: usize, value: u64| {
-        // SAFETY: these requests touch no memory of ours.
+        // SAFETY: this request does not access this process's memory.
         unsafe { libc::ptrace(libc::PTRACE_POKEUSER, tid.as_raw(), debugreg_offset + register * 8, value) };
     };
+    // DR0 to DR3 hold the addresses, and DR7 holds the enable bits.
     set_debug_register(7, 0);
     for (register, &address) in addresses.iter().enumerate() {
         set_debug_register(register, address);
@@ -273,28 +285,28 @@ unsafe fn take_ownership(received: RawFd) -> OwnedFd {
     unsafe { OwnedFd::from_raw_fd(received) }
 }
 
-/// Sends a signal, real-time ones included, to the process of this thread.
+/// Sends a signal, which may be a real-time signal, to the process that contains this thread.
 pub(crate) fn kill(tid: Pid, signal: i32) {
-    // SAFETY: the call takes numbers only. It fails when the process is gone, and then nobody misses the signal.
+    // SAFETY: the call takes no pointers. It fails if the process has exited, in which case the signal is not needed.
     unsafe { libc::kill(tid.as_raw(), signal) };
 }
 
 /// Sends a signal to one thread of a process.
 pub(crate) fn signal_thread(process: Pid, tid: Pid, signal: i32) {
-    // SAFETY: as above.
+    // SAFETY: the call takes no pointers.
     unsafe { libc::syscall(libc::SYS_tgkill, process.as_raw(), tid.as_raw(), signal) };
 }
 
-/// Makes a thread stop wherever it is.
+/// Interrupts a thread by sending it `SIGSTOP`.
 pub(crate) fn stop_thread(tid: Pid) {
-    // SAFETY: as above.
+    // SAFETY: the call takes no pointers.
     unsafe { libc::syscall(libc::SYS_tkill, tid.as_raw(), libc::SIGSTOP) };
 }
 
-/// Sends a signal with what it tells, to a process or to one thread of it.
+/// Queues a signal with its `siginfo_t` for a process, or for one of its threads.
 pub(crate) fn queue_signal(process: Pid, tid: Option<Pid>, info: &Siginfo) {
     let (pid, signal, info) = (process.as_raw(), info.signal(), info.0.as_ptr());
-    // SAFETY: the kernel reads 128 bytes, which live here.
+    // SAFETY: `info` is valid for reads of 128 bytes.
     unsafe {
         match tid {
             None => libc::syscall(libc::SYS_rt_sigqueueinfo, pid, signal, info),
@@ -303,54 +315,54 @@ pub(crate) fn queue_signal(process: Pid, tid: Option<Pid>, info: &Siginfo) {
     };
 }
 
-/// What comes with the signal that a thread is about to get.
+/// Returns the `siginfo_t` of the signal that a thread is about to receive.
 pub(crate) fn siginfo(tid: Pid) -> Result<Siginfo, Errno> {
     let mut info = Siginfo([0; 128]);
-    // SAFETY: the kernel writes 128 bytes, which live here.
+    // SAFETY: `info` is valid for writes of 128 bytes.
     let result = unsafe { libc::ptrace(libc::PTRACE_GETSIGINFO, tid.as_raw(), 0, info.0.as_mut_ptr()) };
     Errno::result(result).map(|_| info)
 }
 
-/// Changes what comes with it.
+/// Replaces the `siginfo_t` of the signal that a thread is about to receive.
 pub(crate) fn set_siginfo(tid: Pid, info: &Siginfo) -> Result<(), Errno> {
-    // SAFETY: the kernel reads 128 bytes, which live here.
+    // SAFETY: `info` is valid for reads of 128 bytes.
     Errno::result(unsafe { libc::ptrace(libc::PTRACE_SETSIGINFO, tid.as_raw(), 0, info.0.as_ptr()) }).map(drop)
 }
 
-/// Where a thread has its list of robust mutexes.
+/// Returns the address of the head of a thread's robust futex list. See `get_robust_list(2)`.
 pub(crate) fn robust_list(tid: Pid) -> Option<u64> {
     let (mut head, mut length) = (0_u64, 0_usize);
-    // SAFETY: the kernel writes two numbers, which live here.
+    // SAFETY: `head` and `length` are valid for writes.
     let result = unsafe { libc::syscall(libc::SYS_get_robust_list, tid.as_raw(), &raw mut head, &raw mut length) };
     (result == 0).then_some(head)
 }
 
-/// The processor time that all threads of a process have used; none if it is gone.
+/// Returns the total CPU time of all threads in a process, or 0 if the process no longer exists.
 pub(crate) fn cpu_time_nanos(process: Pid) -> u64 {
-    // The number of such a clock: see `clock_getcpuclockid(3)`.
+    // This is the ID of the process's CPU-time clock. See `clock_getcpuclockid(3)`.
     let clock = !process.as_raw() << 3 | 2;
     let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
-    // SAFETY: the kernel writes a time, which lives here.
+    // SAFETY: `time` is valid for writes.
     unsafe { libc::clock_gettime(clock, &raw mut time) };
     time.tv_sec as u64 * 1_000_000_000 + time.tv_nsec as u64
 }
 
-/// How many processes have a segment of shared memory; none if it is gone.
+/// Returns the number of attachments to a System V shared memory segment, or `None` if the segment no longer exists.
 pub(crate) fn shm_attach_count(shmid: i32) -> Option<u64> {
-    // SAFETY: all of it may be zero.
+    // SAFETY: an all-zero `shmid_ds` is valid.
     let mut status: libc::shmid_ds = unsafe { std::mem::zeroed() };
-    // SAFETY: the kernel writes this structure, which lives here.
+    // SAFETY: `status` is valid for writes.
     let result = unsafe { libc::shmctl(shmid, libc::IPC_STAT, &raw mut status) };
     (result == 0).then_some(status.shm_nattch)
 }
 
-/// Removes a segment of shared memory (`shmget`), which else outlives those who used it.
+/// Removes a System V shared memory segment (`shmget`), which would otherwise outlive the processes that used it.
 pub(crate) fn remove_segment(shmid: i32) {
-    // SAFETY: this command reads no buffer. It fails when the segment is gone already.
+    // SAFETY: `IPC_RMID` ignores the buffer. The call fails if the segment has already been removed.
     unsafe { libc::shmctl(shmid, libc::IPC_RMID, null_mut()) };
 }
 
-/// A page of a file in memory, as words that programs read and write too.
+/// A memory-mapped page of 64-bit words that the engine shares with traced programs.
 #[derive(Debug)]
 pub(crate) struct SharedPage(NonNull<[AtomicU64; 512]>);
 
@@ -374,7 +386,7 @@ impl SharedPage {
     }
 
     fn word(&self, index: usize) -> &AtomicU64 {
-        // SAFETY: the page is mapped until this is dropped, and any bytes are words.
+        // SAFETY: the page stays mapped until `self` is dropped, and every bit pattern is a valid `AtomicU64`.
         let words = unsafe { self.0.as_ref() };
         &words[index]
     }
@@ -390,18 +402,18 @@ impl SharedPage {
 
 impl Drop for SharedPage {
     fn drop(&mut self) {
-        // SAFETY: this mapped it, and no reference outlives this.
+        // SAFETY: `new` mapped this page, and no reference to it outlives `self`.
         unsafe { libc::munmap(self.0.as_ptr().cast(), 4096) };
     }
 }
 
-/// Keeps this thread from reading the time stamp counter, until it is allowed again or does so all the same.
+/// Disables the time stamp counter (TSC) for this thread. The TSC stays disabled until it is explicitly enabled or the
+/// thread tries to read it.
 pub(super) fn disable_tsc() {
     PREVIOUS_SIGSEGV_ACTION.get_or_init(|| {
         let mut previous = std::mem::MaybeUninit::uninit();
-        // SAFETY: all-zero is an action with an empty mask, the handler keeps to what signal handlers may do, and the
-        // kernel fills
-        // `previous` where the call succeeds: these arguments are right.
+        // SAFETY: an all-zero `sigaction` has an empty mask, and the handler is async-signal-safe. The arguments are
+        // valid, so the call succeeds and initializes `previous`.
         unsafe {
             let mut action: libc::sigaction = std::mem::zeroed();
             action.sa_sigaction = handle_sigsegv as *const () as usize;
@@ -414,41 +426,44 @@ pub(super) fn disable_tsc() {
 }
 
 thread_local! {
-    /// Without a destructor, so that a signal handler may set it.
+    /// Whether this thread may read the TSC. The value has no destructor, so a signal handler can set it.
     pub(super) static IS_TSC_ENABLED: Cell<bool> = const { Cell::new(true) };
 }
 
 pub(super) fn set_tsc_enabled(enabled: bool) {
     let mode = if enabled { libc::PR_TSC_ENABLE } else { libc::PR_TSC_SIGSEGV };
-    // SAFETY: the call takes numbers only. Where it fails, all is as it was, and slower.
+    // SAFETY: the call takes no pointers. If it fails, the setting is unchanged, which only costs performance.
     unsafe { libc::prctl(libc::PR_SET_TSC, mode) };
     IS_TSC_ENABLED.set(enabled);
 }
 
-/// A thread that is started meanwhile has the setting of its parent, and does not know.
+/// Queries the kernel for whether this thread may read the TSC. A new thread inherits its parent's setting, which the
+/// thread-local flag does not reflect.
 pub(super) fn kernel_allows_tsc() -> bool {
     let mut mode: libc::c_int = 0;
-    // SAFETY: the kernel writes one number, which lives here.
+    // SAFETY: `mode` is valid for writes.
     unsafe { libc::prctl(libc::PR_GET_TSC, &raw mut mode) };
     mode != libc::PR_TSC_SIGSEGV
 }
 
-/// What happened at a fault before the counter was first forbidden.
+/// The `SIGSEGV` action that was installed before the TSC was first disabled.
 static PREVIOUS_SIGSEGV_ACTION: OnceLock<libc::sigaction> = OnceLock::new();
 
-/// A clock was read where the counter is forbidden: by an allocator, a panic or a logger of whoever embeds the engine. From here on the
-/// thread may read it. Any other fault comes again, and goes where it went before.
+/// Handles `SIGSEGV`. If the TSC is disabled, the fault may come from a clock read by an allocator, a panic or the
+/// embedding application's logger, so the handler enables the TSC. Any other fault occurs again and is forwarded to the
+/// previous action.
 extern "C" fn handle_sigsegv(signal: libc::c_int, info: *mut libc::siginfo_t, context: *mut libc::c_void) {
     if !kernel_allows_tsc() {
         return set_tsc_enabled(true);
     }
     let Some(previous) = PREVIOUS_SIGSEGV_ACTION.get() else { return };
     if previous.sa_sigaction == libc::SIG_DFL || previous.sa_sigaction == libc::SIG_IGN {
-        // SAFETY: this was the action before, and takes the fault when it comes again.
+        // SAFETY: this restores the previous action, which handles the fault when it recurs.
         unsafe { libc::sigaction(signal, previous, null_mut()) };
         return;
     }
-    // SAFETY: it was registered for this, and one that takes the number alone ignores the rest.
+    // SAFETY: the function was registered as this signal's handler. A handler that takes only the signal number ignores
+    // the other arguments.
     unsafe {
         let handler: extern "C" fn(libc::c_int, *mut libc::siginfo_t, *mut libc::c_void) =
             std::mem::transmute(previous.sa_sigaction);

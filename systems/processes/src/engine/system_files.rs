@@ -1,7 +1,9 @@
-//! Files of the system that would tell of this machine, or of this run: programs see those of the cluster's machine in their place.
+//! Replaces system files that would expose details of the host or vary between runs. Programs see the files of a
+//! simulated machine instead.
 //!
-//! What [`crate::engine::process_files`] shows of processes is below `/proc`, too. A machine has one processor and 8 GiB of memory, half of
-//! them free, whatever runs on it: what a program is shown does not depend on how fast this machine is.
+//! [`crate::engine::process_files`] provides the per-process files under `/proc`. Every simulated machine reports one
+//! CPU and 8 GiB of memory, half of it free, regardless of its load. The contents therefore do not depend on the host's
+//! speed.
 
 use nix::libc;
 
@@ -12,11 +14,11 @@ use crate::engine::stable_hash::hash_name;
 use crate::engine::time::to_clock_ticks;
 use crate::program::NODE_DIR_PATH;
 
-/// What `uname` says: a kernel that has all that programs are offered here.
+/// The kernel release that `uname` reports. This release has every feature that the engine offers to programs.
 const KERNEL_RELEASE: &str = "6.1.0";
 const KERNEL_VERSION: &str = "#1 SMP";
 
-/// Files that are the same on all machines of all clusters.
+/// The paths and contents of the files that are identical on every node.
 const STATIC_FILES: [(&str, &str); 33] = [
     ("/etc/resolv.conf", ""),
     ("/proc/meminfo", MEMINFO),
@@ -58,7 +60,7 @@ SwapCached: 0 kB\nActive: 0 kB\nInactive: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\
 SReclaimable: 0 kB\nSUnreclaim: 0 kB\nCommitLimit: 4194304 kB\nCommitted_AS: 0 kB\n";
 
 impl Engine {
-    /// The content of a file that would tell of this machine, or of this run.
+    /// Returns the simulated contents of a system file, or `None` if the engine does not replace this path.
     pub(crate) fn simulated_file_contents(&mut self, call: &Call, path: &str) -> Option<String> {
         if let Some((_, content)) = STATIC_FILES.iter().find(|(name, _)| *name == path) {
             return Some((*content).to_owned());
@@ -94,7 +96,7 @@ impl Engine {
         })
     }
 
-    /// `uname`: programs find their machine by the name that they get here.
+    /// Handles `uname`. Programs identify their node by the host name that this call returns.
     pub(crate) fn handle_uname(&mut self, call: &Call) -> Result<Action, CallError> {
         let name = self.node(call).machine.name.clone();
         let mut utsname = Vec::new();

@@ -1,4 +1,5 @@
-//! Calls that change a program's table of descriptors, and the end of calls that the engine follows.
+//! Handles system calls that modify a program's descriptor table, and post-processes the results of calls that the
+//! kernel executed.
 
 use nix::errno::Errno;
 use nix::libc;
@@ -33,7 +34,7 @@ impl Engine {
             }
             S::fcntl => self.handle_fcntl(call),
             S::flock => {
-                // Who waits for a lock tries again now and then.
+                // A blocking lock request becomes a nonblocking request that is retried periodically.
                 if arg as i32 & libc::LOCK_NB != 0 {
                     return Ok(Action::Kernel);
                 }
@@ -44,6 +45,8 @@ impl Engine {
         }
     }
 
+    /// Drops the engine's state for a descriptor that is about to be closed. Fails with `EBADF` for the engine's
+    /// reserved descriptors.
     fn forget_descriptor(&mut self, call: &Call, fd: i32) -> Result<(), Errno> {
         if (NODE_DIR_FD..=CHANNEL_FD).contains(&fd) {
             return Err(Errno::EBADF);
@@ -124,7 +127,8 @@ impl Engine {
         }
     }
 
-    /// Who gets a signal when there is input. A group of processes is its caller alone.
+    /// Handles the `fcntl` commands that get or set the recipient of I/O signals. If the owner is a process group, only
+    /// the calling process receives the signals.
     fn handle_owner(&mut self, call: &Call) -> Result<Action, CallError> {
         let (command, memory) = (call.int_arg(1), call.memory());
         if matches!(command, libc::F_GETOWN | F_GETOWN_EX) {
@@ -161,7 +165,8 @@ impl Engine {
         }
     }
 
-    /// What the program sees at the end of a call that the engine follows.
+    /// Post-processes a system call that the kernel has executed, and returns the registers with which the thread
+    /// resumes.
     pub(crate) fn finish_syscall(
         &mut self,
         call: &Call,
@@ -206,7 +211,7 @@ impl Engine {
     }
 }
 
-/// The program gets the number that it knows.
+/// Translates the owner's host PID to the virtual PID that the program knows.
 fn translate_owner_pid(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if call.int_arg(1) == libc::F_GETOWN {
         return Ok(i64::from(engine.virtual_pid_for_host_pid(call.node, result as i32)));

@@ -1,4 +1,4 @@
-//! Tracks which registers and memory bytes depend on values that change between the rounds of a loop.
+//! Tracks which registers and memory bytes depend on values that change between the iterations of a loop.
 //!
 //! [`crate::engine::endless_loops`] uses this analysis.
 
@@ -101,13 +101,13 @@ impl Taint {
         self.registers.contains(&register.full_register())
     }
 
-    /// If `step` is a conditional jump on tainted flags, returns the addresses at which the taken and the untaken jump continue.
+    /// If `step` is a conditional jump on tainted flags, returns the jump target and the fall-through address.
     pub(crate) fn undecided_branch(&self, Step { instruction, .. }: &Step) -> Option<[u64; 2]> {
         (instruction.is_jcc_short_or_near() && instruction.rflags_read() & self.flags != 0)
             .then(|| [instruction.near_branch_target(), instruction.next_ip()])
     }
 
-    /// Applies one instruction. Returns `false` if a tainted value decides a jump or an address.
+    /// Propagates taint through one instruction. Returns `false` if a tainted value determines a jump or an address.
     pub(crate) fn propagate(&mut self, step: &Step) -> bool {
         let Step { instruction, registers, memory } = step;
         let is_tainted = instruction.rflags_read() & self.flags != 0
@@ -147,7 +147,8 @@ impl Taint {
     }
 }
 
-/// Returns whether an instruction belongs to an extension that has no processor state of its own, which could not be restored.
+/// Returns whether an instruction uses only CPU extensions that have no state of their own. The engine could not
+/// restore such state.
 fn uses_stateless_extensions(instruction: &Instruction) -> bool {
     use iced_x86::CpuidFeature::{
         BMI1, BMI2, CET_IBT, CMOV, CMPXCHG16B, INTEL186, INTEL386, INTEL486, INTEL8086, LZCNT, MULTIBYTENOP, PAUSE,

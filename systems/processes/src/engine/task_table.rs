@@ -3,7 +3,8 @@
 //! A thread has three identifiers:
 //!
 //! - Its [`ThreadId`] is unique within the run and deterministic. The engine orders threads only by this ID.
-//! - Its *number* is the thread ID that the programs on its node see. The number is also deterministic.
+//! - Its *virtual ID*, also called its *number*, is the thread ID that the programs on its node see. This ID is also
+//!   deterministic.
 //! - Its *tid* is the thread ID on the host, which `ptrace` and `waitpid` use. The tid differs between runs.
 
 use std::collections::btree_map::Entry;
@@ -46,7 +47,8 @@ impl TaskTable {
         self.threads.insert(id, thread);
     }
 
-    /// Gives a thread a new tid and number. A thread that calls `execve` inherits both from its thread group leader.
+    /// Gives a thread a new host tid and virtual ID. A thread that calls `execve` inherits both from its thread group
+    /// leader.
     pub(crate) fn renumber_thread(&mut self, id: ThreadId, tid: Pid, virtual_tid: i32) {
         let thread = self.thread_mut(id);
         let old_tid = std::mem::replace(&mut thread.tid, tid);
@@ -97,25 +99,25 @@ impl TaskTable {
         self.threads.iter().filter(move |(_, thread)| thread.node == node).map(|(&id, thread)| (id, thread))
     }
 
-    /// Returns the process that has this number on a node, or `ESRCH`.
+    /// Returns the process that has this virtual PID on a node, or `ESRCH`.
     pub(crate) fn find_process(&self, node: NodeId, virtual_pid: i32) -> Result<ProcessId, Errno> {
         let entry =
             self.processes.iter().find(|(_, process)| process.node == node && process.virtual_pid == virtual_pid);
         entry.map(|(&id, _)| id).ok_or(Errno::ESRCH)
     }
 
-    /// Returns the thread that has this number on a node, or `ESRCH`.
+    /// Returns the thread that has this virtual ID on a node, or `ESRCH`.
     pub(crate) fn find_thread(&self, node: NodeId, virtual_tid: i32) -> Result<ThreadId, Errno> {
         let entry = self.node_threads(node).find(|(_, thread)| thread.virtual_tid == virtual_tid);
         entry.map(|(id, _)| id).ok_or(Errno::ESRCH)
     }
 
-    /// Returns the tid of the thread that has this number on a node, or `ESRCH`.
+    /// Returns the host tid of the thread that has this virtual ID on a node, or `ESRCH`.
     pub(crate) fn host_tid(&self, node: NodeId, virtual_tid: i32) -> Result<Pid, Errno> {
         self.find_thread(node, virtual_tid).map(|id| self.threads[&id].tid)
     }
 
-    /// Returns whether the process with this number has exited and its parent has not reaped it yet.
+    /// Returns whether the process with this virtual PID has exited and its parent has not reaped it yet.
     pub(crate) fn is_zombie(&self, node: NodeId, virtual_pid: i32) -> bool {
         self.processes
             .values()

@@ -1,4 +1,4 @@
-//! What the engine knows of the threads and processes that it runs.
+//! The engine's state for each traced thread and process.
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -27,206 +27,216 @@ use crate::engine::timers::Timer;
 use crate::event::End;
 use crate::program::NodeId;
 
-/// Threads and processes are numbered in the order of their birth, in the whole cluster and over all lives.
+/// Identifies a thread. IDs are assigned in creation order across the whole cluster, and are not reused after a node
+/// restarts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ThreadId(pub(crate) u64);
 
-/// The number of its first thread.
+/// Identifies a process. The value is the ID of the process's first thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ProcessId(pub(crate) u64);
 
-/// A thread, which stands whenever the engine does not run it.
+/// A traced thread. The thread is stopped whenever the engine is not running it.
 #[derive(Debug)]
 pub(crate) struct Thread {
-    /// Its real number.
+    /// The thread ID on the host.
     pub(crate) tid: Pid,
-    /// The number that programs see: the same in every run.
+    /// The thread ID that programs see. It is the same in every run.
     pub(crate) virtual_tid: i32,
     pub(crate) process: ProcessId,
     pub(crate) node: NodeId,
     pub(crate) wait: Option<Wait>,
-    /// When the wait is over at the latest.
+    /// The time at which the current wait times out.
     pub(crate) deadline: Option<Duration>,
-    /// The point on the wall clock until which it waits, if its call names one.
+    /// The absolute wall-clock deadline of the current wait, if the system call specified one.
     pub(crate) wall_deadline: Option<Duration>,
-    /// That of the wait that it was woken from to look again.
+    /// The deadline of the previous wait, kept while the thread is woken to retry its call.
     pub(crate) previous_deadline: Option<Duration>,
-    /// Its registers when it last called the system.
+    /// The registers at the entry of the thread's most recent system call.
     pub(crate) entry_registers: Registers,
     pub(crate) resume_action: ResumeAction,
-    /// What is to be done at the end of the system call that it is in.
+    /// The action to take when the current system call returns.
     pub(crate) exit_action: Option<ExitAction>,
-    /// Why the kernel may execute the call at which the thread is stopped. Cleared when the thread is resumed.
+    /// The reason that the kernel may execute the call at which the thread is stopped. It is cleared when the thread
+    /// resumes.
     pub(crate) approval: Option<Approval>,
     /// A signal arrived while the thread was runnable. If the thread starts to wait instead of running, the signal must end that wait.
     pub(crate) has_signal: bool,
-    /// The kernel executes a call that the watchdog's signal could cut short, so the watchdog waits for the end of the call.
+    /// Whether the kernel is executing a call that the watchdog's signal could interrupt. The watchdog waits for such a
+    /// call to return.
     pub(crate) in_long_call: bool,
-    /// The signal that it gets when it runs on.
+    /// The signal to deliver when the thread resumes, or 0 for none.
     pub(crate) resume_signal: i32,
-    /// The signals that are blocked while it waits, if its call says so.
+    /// The temporary signal mask for the current wait, if the system call specified one.
     pub(crate) wait_sigmask: Option<u64>,
     /// The signals that `sigtimedwait` waits for.
     pub(crate) awaited_signals: u64,
-    /// What the kernel is given when the signal comes that interrupted its call.
+    /// The restart code to give to the kernel when the signal that interrupted the system call is delivered.
     pub(crate) restart_code: Option<i64>,
-    /// It has waited for a sync, which is over.
+    /// Whether the thread has finished waiting for a disk sync.
     pub(crate) sync_completed: bool,
     /// The progress of a blocking transfer that takes several steps.
     pub(crate) partial_transfer: Option<Partial>,
-    /// The filter of system calls that it is setting.
+    /// The seccomp filter that the thread is installing.
     pub(crate) pending_filter: Option<PatchedFilter>,
-    /// Where it waits by spinning.
+    /// The spin loop in which the thread is suspended.
     pub(crate) spin: Option<SpinLoop>,
-    /// The addresses and contents of the memory that could end its endless loop, while it makes way.
+    /// The addresses and contents of the memory that could end the thread's loop. Recorded while the thread yields.
     pub(crate) spin_inputs: Vec<(u64, Vec<u8>)>,
-    /// How often in a row the engine looked at it since it was silent.
+    /// The number of consecutive times that the engine has inspected the thread for running without a system call.
     pub(crate) spin_inspections: u32,
-    /// How often it made way in a loop.
+    /// The number of times that the thread has yielded inside a loop.
     pub(crate) yield_count: usize,
-    /// How many breakpoints are set for it.
+    /// The number of hardware breakpoints that are set for the thread.
     pub(crate) breakpoint_count: usize,
-    /// The number of the child that the kernel is to tell it of.
+    /// The virtual PID of the child that the thread's current `wait` call reports.
     pub(crate) reaping_pid: i32,
-    /// How often in a row it looked for input without waiting and found none.
+    /// The number of consecutive nonblocking polls that found no input.
     pub(crate) empty_polls: u32,
-    /// The processor time that it has used.
+    /// The CPU time that the thread has used.
     pub(crate) cpu_time: Duration,
 }
 
-/// How a thread goes on from where it stands.
+/// Specifies how a stopped thread resumes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum ResumeAction {
-    /// It runs, through the system call at whose entry it may stand.
+    /// The thread continues. If it is stopped at the entry of a system call, the kernel executes the call.
     Resume,
-    /// The call is not made, and answers this.
+    /// The system call is skipped and returns this value.
     Return(i64),
-    /// The engine looks at the call again.
+    /// The engine handles the system call again.
     HandleAgain,
-    /// A signal interrupts the call, and this error tells the kernel how it goes on after the handler.
+    /// A signal interrupts the system call. The error code determines whether the kernel restarts the call after the
+    /// handler.
     Interrupted(i64),
 }
 
-/// What a thread waits for.
+/// The condition that a blocked thread is waiting for.
 #[derive(Clone, Debug)]
 pub(crate) enum Wait {
-    /// Its deadline.
+    /// Waits for the thread's deadline.
     Sleep,
-    /// Another thread wakes those who wait at this address.
+    /// Waits for another thread to wake the futex at this address.
     Futex { address: u64, shared: bool, bitset: u32, expected_value: u32, wait_order: u64 },
-    /// A descriptor is ready. Then the system call is made, which does not block any more.
+    /// Waits for one of these descriptors to become ready. The system call then runs without blocking.
     Ready(Rc<Vec<WatchedFd>>),
-    /// The network says what became of a connection.
+    /// Waits for the network to report the outcome of a connection attempt.
     Connection(End),
-    /// A child ends.
+    /// Waits for a child process to exit.
     Child,
-    /// A child that borrowed this process's memory gives it back.
+    /// Waits for a `vfork` child to release this process's memory.
     VforkChild(ProcessId),
-    /// A signal.
+    /// Waits for a signal.
     Signal,
-    /// Its deadline: its node has done enough for one moment.
+    /// Waits for the thread's deadline, because its node has reached the limit of work for one instant of simulated
+    /// time.
     Throttled,
-    /// Another thread, by spinning: it looks again whenever its node did something, or at its deadline if it has one.
+    /// Waits in a spin loop for another thread. The loop is rechecked after any activity on the node, or at the
+    /// thread's deadline if it has one.
     Spin,
-    /// A disk, until its deadline.
+    /// Waits for a disk operation, which completes at the thread's deadline.
     Disk,
-    /// Its deadline, and then it makes the same call again.
+    /// Waits for the thread's deadline, and then repeats the system call.
     Retry,
-    /// This holds, whenever its node did something or the network brought something. Then the engine looks at the call again.
+    /// Waits for this predicate to hold, and then handles the system call again. The predicate is evaluated after any
+    /// activity on the node or input from the network.
     Until(fn(&Engine, ThreadId) -> bool),
 }
 
-/// A copy of a descriptor, and what is waited for on it.
+/// The engine's copy of a descriptor, and the events that a thread is waiting for on it.
 #[derive(Clone, Debug)]
 pub(crate) struct WatchedFd {
     pub(crate) copy: Rc<OwnedFd>,
     pub(crate) events: PollFlags,
 }
 
-/// What the engine does at the end of a system call, before the program sees its result.
+/// The action that the engine takes when a system call returns, before the program sees the result.
 #[derive(Clone, Debug)]
 pub(crate) enum ExitAction {
-    /// Its arguments were changed.
+    /// Restores the arguments that the engine rewrote.
     Restore,
-    /// It accepted a connection on the listener with this inode.
+    /// Completes an `accept` on the listener with this inode. `addrlen` is the size of the program's address buffer.
     Accept { listener: u64, addrlen: u32 },
-    /// It made a thread or a process, whose number goes to these addresses.
+    /// Completes the creation of a thread or process. The child's virtual ID is written to the two addresses.
     Clone { is_thread: bool, parent_tid_ptr: u64, child_tid_ptr: u64, child: Option<i32> },
-    /// It sent a signal to this process.
+    /// Records that the call sent a signal to this process.
     Signalled(ProcessId),
-    /// It opened a file of this inode to read it, which the engine has made.
+    /// Registers a descriptor for reading a file that the engine generated, which has this inode.
     OpenGenerated { inode: u64 },
-    /// This descriptor was made non-blocking for the call.
+    /// Completes a blocking write, for which this descriptor was temporarily made nonblocking.
     Blocking { copy: Rc<OwnedFd> },
-    /// It described a file.
+    /// Rewrites the file metadata that a `stat` call wrote to this address.
     Stat { address: u64 },
-    /// It tried to get a lock without waiting.
+    /// Completes a nonblocking attempt to take a lock, and schedules a retry if the lock is held.
     Lock,
-    /// This sees to its result, and says what the program gets.
+    /// Calls this function, which returns the result that the program sees.
     Callback(ExitCallback),
 }
 
-/// What sees to the result of a system call, and says what the program gets.
+/// A function that post-processes the result of a system call and returns the result that the program sees.
 pub(crate) type ExitCallback = fn(&mut Engine, &Call, i64) -> Result<i64, CallError>;
 
+/// A traced process.
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(crate) struct Process {
     pub(crate) pid: Pid,
+    /// The process ID that programs see. It is the same in every run.
     pub(crate) virtual_pid: i32,
     pub(crate) node: NodeId,
     pub(crate) parent: Option<ProcessId>,
-    /// Its process group and its session, each by the number of the process that began it.
+    /// The virtual PID of the process group leader.
     pub(crate) group: i32,
+    /// The virtual PID of the session leader.
     pub(crate) session: i32,
-    /// When it began, by the time since the cluster did.
+    /// The start time of the process, measured from the start of the cluster.
     pub(crate) start_time: Duration,
-    /// It is the parent of those that its descendants leave behind: `PR_SET_CHILD_SUBREAPER`.
+    /// Whether the process adopts its orphaned descendants (`PR_SET_CHILD_SUBREAPER`).
     pub(crate) is_subreaper: bool,
     pub(crate) hardening: Hardening,
     pub(crate) filters: Filters,
-    /// A signal has stopped it.
+    /// Whether a signal has stopped the process.
     pub(crate) stopped: bool,
-    /// A signal was pending when the engine last looked for threads to take it.
+    /// Whether a signal was pending when the engine last searched for a thread to deliver it to.
     pub(crate) has_pending_signal: bool,
-    /// It gets no signal when a child is stopped or goes on: `SA_NOCLDSTOP`.
+    /// Whether `SIGCHLD` is suppressed when a child stops or continues (`SA_NOCLDSTOP`).
     pub(crate) ignores_child_stops: bool,
-    /// What its parent was not told yet, while it lives.
+    /// A stop or continue event that has not been reported to the parent yet.
     pub(crate) unreported_state_change: Option<ChildStateChange>,
-    /// Its children that have ended and that it did not wait for yet, by their numbers.
+    /// The children that have exited but have not been reaped, keyed by virtual PID.
     pub(crate) zombie_children: BTreeMap<i32, Zombie>,
-    /// What comes with the signals that the engine sent it.
+    /// The `siginfo_t` of each signal that the engine has sent to the process.
     pub(crate) sent_siginfos: Vec<Siginfo>,
-    /// What is known of its descriptors; empty for those that it did not use yet.
+    /// Cached information about the process's descriptors. A descriptor has no entry until it is first used.
     pub(crate) descriptors: Descriptors,
     pub(crate) sites: CallSites,
     pub(crate) timers: BTreeMap<i32, Timer>,
-    /// Where its threads wait by spinning.
+    /// The spin loops that have been detected in this process.
     pub(crate) spin_loops: Vec<SpinLoop>,
-    /// The timerfds and signalfds that have their home in this process, by descriptor.
+    /// The timerfds and signalfds that this process owns, keyed by descriptor.
     pub(crate) event_files: BTreeMap<i32, EventFile>,
-    /// What the kernel calls its first thread, once somebody has asked.
+    /// The kernel's name for the main thread. It is read on first use.
     pub(crate) name: OnceCell<String>,
-    /// The file name of its program.
+    /// The file name of the executable.
     pub(crate) program: String,
-    /// The processor time that its threads have used.
+    /// The total CPU time of the process's threads.
     pub(crate) cpu_time: Duration,
-    /// The same of its children that it has waited for, and of theirs.
+    /// The total CPU time of the reaped children and their reaped descendants.
     pub(crate) children_cpu_time: Duration,
 }
 
-/// How a process locked itself up. Its children are so too.
+/// The security restrictions that a process has placed on itself. Children inherit them.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Hardening {
-    /// It asked that nobody reads its memory.
+    /// Whether the process has forbidden other processes to read its memory (`PR_SET_DUMPABLE`).
     pub(crate) undumpable: bool,
-    /// It gave up privileges for ever.
+    /// Whether the process has permanently given up gaining privileges (`PR_SET_NO_NEW_PRIVS`).
     pub(crate) no_new_privs: bool,
-    /// It has a filter of its own for system calls.
+    /// Whether the process has installed its own seccomp filter.
     pub(crate) has_seccomp_filter: bool,
 }
 
-/// A process that has ended, until its parent has waited for it.
+/// A process that has exited and that its parent has not reaped yet.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Zombie {
     pub(crate) pid: Pid,
@@ -235,7 +245,8 @@ pub(crate) struct Zombie {
 }
 
 impl Process {
-    /// One that the engine starts, as a script does that leads the group: its own number is free for a session of its own.
+    /// Creates a process that the engine starts directly. The process appears to have been started by a script that
+    /// leads its process group, so the process can still call `setsid`.
     pub(crate) fn new(pid: Pid, virtual_pid: i32, node: NodeId, start_time: Duration, program: String) -> Process {
         Process {
             pid,
@@ -266,7 +277,7 @@ impl Process {
         }
     }
 
-    /// A child that this one makes.
+    /// Creates the state for a child of this process. `id` is the ID of this process.
     pub(crate) fn new_child(&self, id: ProcessId, pid: Pid, virtual_pid: i32, start_time: Duration) -> Process {
         // A signalfd reports the signals of the process that reads it. A timerfd is shared with the parent.
         let signalfds = self.event_files.iter().filter(|(_, file)| file.signals.is_some());
@@ -319,7 +330,7 @@ impl Thread {
         }
     }
 
-    /// It ended alone, and not with its process.
+    /// Returns whether only this thread exited (`exit`), rather than its whole process.
     pub(crate) fn exited_alone(&self) -> bool {
         self.entry_registers.orig_rax == libc::SYS_exit as u64
     }

@@ -1,7 +1,8 @@
-//! Pseudoterminals, which programs get from the kernel. See `pty(7)` and `ioctl_tty(2)`.
+//! Handles pseudoterminals, which the host's kernel provides. See `pty(7)` and `ioctl_tty(2)`.
 //!
-//! The kernel numbers them across the whole host, and passes their data on in a background thread. So a run that uses a pseudoterminal may
-//! not replay, and the engine reports that. There is no job control, because the kernel does not know the node's sessions.
+//! The kernel numbers pseudoterminals across the whole host and forwards their data in a background thread. A run that
+//! uses a pseudoterminal may therefore not replay, and the engine reports that. Job control is not supported, because
+//! the kernel does not know the node's sessions.
 
 use std::io::IsTerminal;
 

@@ -1,4 +1,4 @@
-//! Clocks that are read by a system call, and sleep.
+//! Handles the system calls that read a clock or sleep.
 
 use std::time::Duration;
 
@@ -11,7 +11,8 @@ use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::clock::is_wall_clock;
 use crate::engine::tasks::Wait;
 
-/// Every timer fires this late, as real ones do: Ruby waits again, for ever, when it is woken exactly at its deadline.
+/// The delay that is added to every timer, since real timers also fire late. Ruby waits again, forever, if it is woken
+/// exactly at its deadline.
 pub(crate) const TIMER_SLACK: Duration = Duration::from_micros(1);
 
 impl Engine {
@@ -40,7 +41,7 @@ impl Engine {
             S::clock_getres => {}
             S::times => {
                 if arg0 != 0 {
-                    // in user mode, in the kernel, and the same of children
+                    // The fields of `tms` are the user time, the system time, and the same two values for children.
                     let cpu_time = self.node(call).clock.read(libc::CLOCK_PROCESS_CPUTIME_ID);
                     let children_cpu_time = self.process(call).children_cpu_time;
                     memory.write_words(arg0, &[to_clock_ticks(cpu_time), 0, to_clock_ticks(children_cpu_time), 0])?;
@@ -63,13 +64,14 @@ impl Engine {
                 let time = if is_absolute { self.absolute_to_relative_timeout(call, arg0 as i32, time) } else { time };
                 return Ok(self.sleep(call, time));
             }
-            // Only whoever runs the cluster sets its clocks.
+            // Only the engine's caller may set the clocks.
             _ => return Err(Errno::EPERM.into()),
         }
         Ok(Action::Return(0))
     }
 
-    /// What a clock shows. That of another process or thread has a negative number: see `clock_getcpuclockid`.
+    /// Reads a clock. A negative ID refers to the CPU-time clock of a specific process or thread. See
+    /// `clock_getcpuclockid(3)`.
     fn read_clock(&mut self, call: &Call, clockid: i32) -> Result<Duration, Errno> {
         const CPUCLOCK_PERTHREAD: i32 = 4;
         let virtual_id = !(clockid >> 3);
@@ -93,7 +95,8 @@ impl Engine {
         })
     }
 
-    /// How long the caller waits until this clock shows `time`. If that tells the date, the wait ends when it is set to a later one.
+    /// Returns the time remaining until `clock` reaches `time`. For a wall clock, also records the deadline, so that
+    /// the wait ends if the clock is set past it.
     pub(crate) fn absolute_to_relative_timeout(&mut self, call: &Call, clock: i32, time: Duration) -> Duration {
         if is_wall_clock(clock) {
             self.thread(call.thread).wall_deadline = Some(time);
@@ -105,18 +108,18 @@ impl Engine {
         Action::Wait(Wait::Sleep, Some(self.deadline(call, time)))
     }
 
-    /// When a time-out is over that begins now, by the clock that the program reads.
+    /// Returns the deadline of a timeout that starts now, according to the node's clock.
     pub(crate) fn deadline(&self, call: &Call, timeout: Duration) -> Duration {
         self.nodes[call.node.0].clock.since_start().saturating_add(timeout).saturating_add(TIMER_SLACK)
     }
 }
 
-/// The unit of `times` and of `/proc`: 10 ms.
+/// Converts a duration to clock ticks of 10 ms, the unit of `times` and `/proc`.
 pub(crate) fn to_clock_ticks(time: Duration) -> u64 {
     time.as_millis() as u64 / 10
 }
 
-/// An `rusage` of this processor time. All else is that of no run.
+/// Returns a `struct rusage` with this user CPU time. All other fields are zero.
 pub(crate) fn encode_rusage(cpu_time: Duration) -> [u64; 18] {
     let mut fields = [0; 18];
     (fields[0], fields[1]) = (cpu_time.as_secs(), u64::from(cpu_time.subsec_micros()));

@@ -1,4 +1,5 @@
-//! Alarms and timers that ring by a signal or on a descriptor.
+//! Emulates `alarm`, interval timers, POSIX timers and timerfds. A timer reports its expiration with a signal or
+//! through a descriptor.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,33 +19,37 @@ use crate::engine::tasks::ProcessId;
 use crate::engine::time::TIMER_SLACK;
 use crate::program::NodeId;
 
-/// The numbers of the alarms that `setitimer` sets: of real time, as `alarm`, and of processor time. Others count from 0.
+/// The timer IDs reserved for `setitimer`: -1 for real time (shared with `alarm`), and -2 and -3 for CPU time. POSIX
+/// timer IDs start at 0.
 pub(crate) const ITIMER_IDS: std::ops::Range<i32> = -3..0;
 const ITIMER_REAL_ID: i32 = -1;
 
-/// Timers on descriptors have the number of the descriptor after this.
+/// The timer ID of a timerfd is this base plus its descriptor number.
 pub(crate) const TIMERFD_ID_BASE: i32 = 1 << 20;
 
+/// An interval timer, POSIX timer or timerfd.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Timer {
     clock: i32,
-    /// When it rings next: by the engine's time, or by the process's use of the processor.
+    /// The next expiration, in engine time or in the process's CPU time. `None` if the timer is disarmed.
     expires_at: Option<Duration>,
-    /// The point on the wall clock at which it rings next, if it was set to one.
+    /// The wall-clock time of the next expiration, if the timer was set to an absolute wall-clock time.
     wall_deadline: Option<Duration>,
-    /// After what time it rings again; never, if that is zero.
+    /// The period of the timer, or zero for a one-shot timer.
     interval: Duration,
-    /// The signal that it sends; none, if that is 0.
+    /// The signal that the timer sends, or 0 for none.
     signal: i32,
-    /// What comes with it.
+    /// The `sigev_value` that accompanies the signal.
     value: u64,
-    /// The number of the thread that gets it, if not any.
+    /// The virtual ID of the thread that receives the signal, or `None` if any thread may receive it.
     thread: Option<i32>,
-    /// How often it rang since its last signal that nobody has taken yet, and before the last that was.
+    /// The number of overruns since the pending signal was sent, or `None` if no signal is pending.
     pending_overruns: Option<i32>,
+    /// The overrun count of the most recently delivered signal.
     overruns: i32,
-    /// Whether it rings when its clock is set, and has for that reason.
+    /// Whether setting the clock cancels the timer (`TFD_TIMER_CANCEL_ON_SET`).
     cancel_on_set: bool,
+    /// Whether a clock change has canceled the timer and no read has reported that yet.
     cancelled: bool,
 }
 
@@ -77,7 +82,7 @@ impl Engine {
             S::timer_gettime => self.write_timer_value(call, arg0 as i32, arg1, Memory::write_timespec),
             S::timer_settime => self.set_timer(call, arg0 as i32),
             S::timerfd_create => {
-                // An event descriptor, whose count the engine raises when the timer rings.
+                // A timerfd is emulated with an eventfd, whose counter the engine increments on each expiration.
                 let fd = self.create_event_file(call, arg1, None)?;
                 let timer = Timer { clock: arg0 as i32, ..Timer::default() };
                 self.process(call).timers.insert(TIMERFD_ID_BASE + fd, timer);
@@ -87,12 +92,12 @@ impl Engine {
         }
     }
 
-    /// `timerfd_gettime` and `timerfd_settime`.
+    /// Handles `timerfd_gettime` and `timerfd_settime`.
     fn handle_timerfd(&mut self, call: &Call) -> Result<Action, CallError> {
         self.descriptor(call, call.int_arg(0))?;
         let timerfd = self.find_event_file(call, call.int_arg(0)).filter(|(.., file)| file.signals.is_none());
         let (process, owner_fd, file) = timerfd.ok_or(Errno::EINVAL)?;
-        // The timer may be kept by another process that shares the descriptor.
+        // The timer may belong to another process that shares the descriptor.
         let (call, timer_id) = (&Call { process, ..*call }, TIMERFD_ID_BASE + owner_fd);
         if call.number == S::timerfd_gettime {
             return self.write_timer_value(call, timer_id, call.args[1], Memory::write_timespec);
@@ -105,7 +110,7 @@ impl Engine {
         Ok(action)
     }
 
-    /// `getitimer` and `setitimer`: the alarms of processor time ring by the time that the process seems to use.
+    /// Handles `getitimer` and `setitimer`. CPU-time timers expire according to the process's simulated CPU time.
     fn handle_itimer(&mut self, call: &Call) -> Result<Action, CallError> {
         let [which, new_value, old_value, ..] = call.args;
         let timer_id = ITIMER_REAL_ID - which as i32;
@@ -156,7 +161,7 @@ impl Engine {
         Ok(Action::Return(0))
     }
 
-    /// What the time is by which a timer of the caller rings.
+    /// Returns the current time on the clock that drives this timer.
     fn timer_now(&mut self, call: &Call, timer: &Timer) -> Duration {
         let clock = &self.node(call).clock;
         if timer.uses_cpu_clock() { clock.read(libc::CLOCK_PROCESS_CPUTIME_ID) } else { clock.since_start() }
@@ -167,8 +172,8 @@ impl Engine {
         self.timer_now(call, timer).saturating_add(delay).saturating_add(TIMER_SLACK)
     }
 
-    /// How often programs have set a timer, or bounded a wait, to each multiple of half a second up to thirty: such times are what people
-    /// write into configurations.
+    /// Returns how often programs have used each multiple of 500 ms, up to 30 s, as a timer duration or wait timeout.
+    /// Such round values typically come from configuration files.
     pub fn timers_set(&self) -> BTreeMap<Duration, u64> {
         self.time.timeout_counts().clone()
     }
@@ -179,6 +184,7 @@ impl Engine {
         timer.expires_at.map_or(Duration::ZERO, |at| at.saturating_sub(now).max(Duration::from_micros(1)))
     }
 
+    /// Writes a timer's interval and remaining time to the program's memory, unless the address is null.
     fn write_timer_value(
         &mut self,
         call: &Call,
@@ -214,14 +220,14 @@ impl Engine {
         Ok(Action::Return(0))
     }
 
-    /// When the next one rings on a node that isn't paused.
+    /// Returns the earliest expiration among the timers of nodes that are not paused. CPU-time timers are excluded.
     pub(crate) fn next_timer_expiration(&self) -> Option<Duration> {
         let running = self.tasks.processes.values().filter(|process| !self.nodes[process.node.0].paused);
         let timers = running.flat_map(|process| process.timers.values());
         timers.filter(|timer| !timer.uses_cpu_clock()).filter_map(|timer| timer.expires_at).min()
     }
 
-    /// Rings all that are due.
+    /// Fires all timers that are due, in order of expiration. CPU-time timers and paused nodes are excluded.
     pub(crate) fn fire_due_timers(&mut self) {
         let now = self.time.now();
         let mut due: Vec<(Duration, ProcessId, i32)> = Vec::new();
@@ -236,7 +242,7 @@ impl Engine {
         }
     }
 
-    /// Rings those that wait until a process has used the processor for so long.
+    /// Fires the CPU-time timers of a process that are due.
     pub(crate) fn fire_cpu_timers(&mut self, id: ProcessId) {
         let Some(process) = self.tasks.processes.get(&id).filter(|process| !process.timers.is_empty()) else { return };
         let cpu_time = process.cpu_time;
@@ -253,7 +259,7 @@ impl Engine {
     fn fire_timer(&mut self, id: ProcessId, timer_id: i32, now: Duration) {
         let process = self.tasks.processes.get_mut(&id).expect("no thread has run since the timer was listed");
         let timer = process.timers.get_mut(&timer_id).expect("no thread has run since the timer was listed");
-        // One that nobody could take in time has rung several times.
+        // A periodic timer that is handled late has expired several times.
         let (due, interval) = (timer.expires_at.unwrap_or(now), timer.interval.max(TIMER_SLACK));
         let expirations = if timer.interval.is_zero() {
             1
@@ -270,17 +276,18 @@ impl Engine {
         self.notify_timerfd(id, timer_id, u64::from(expirations));
     }
 
-    /// Makes the descriptor of a timer ready.
+    /// Adds expirations to the counter of a timerfd, which makes it readable. Does nothing for other timers.
     fn notify_timerfd(&mut self, id: ProcessId, timer_id: i32, expirations: u64) {
         let process = &self.tasks.processes[&id];
         if let Some(EventFile { copy, .. }) = process.event_files.get(&(timer_id - TIMERFD_ID_BASE)) {
-            // It fails when the program has not read for 2^64 rings.
+            // The write fails only if 2^64 expirations are unread.
             let _ = nix::unistd::write(copy, &expirations.to_le_bytes());
             self.nodes[process.node.0].may_be_ready = true;
         }
     }
 
-    /// Sends the signal of a timer, unless the last one still waits to be taken: then that one counts this.
+    /// Sends a timer's signal. If a POSIX timer's previous signal is still pending, the expirations count as overruns
+    /// instead.
     fn send_timer_signal(&mut self, id: ProcessId, timer_id: i32, expirations: i32) {
         let process = self.tasks.processes.get_mut(&id).expect("no thread has run since the timer was listed");
         let timer = process.timers.get_mut(&timer_id).expect("no thread has run since the timer was listed");
@@ -304,7 +311,7 @@ impl Engine {
         self.signals.mark(id);
     }
 
-    /// A program takes the signal of a timer. Says how often the timer rang meanwhile.
+    /// Records that a timer's signal was delivered, and returns its overrun count.
     pub(crate) fn record_timer_signal_delivery(&mut self, process: ProcessId, timer_id: i32) -> i32 {
         let timers = self.tasks.processes.get_mut(&process).map(|process| &mut process.timers);
         let Some(timer) = timers.and_then(|timers| timers.get_mut(&timer_id)) else { return 0 };
@@ -312,7 +319,7 @@ impl Engine {
         timer.overruns
     }
 
-    /// The wall clock of a node was set: what waits until a point on it follows.
+    /// Reschedules the waits and timers that have wall-clock deadlines after a node's wall clock was set.
     pub(crate) fn handle_wall_clock_change(&mut self, node: NodeId) {
         let wall_waiters: Vec<_> =
             self.tasks.node_threads(node).filter_map(|(id, thread)| Some((id, thread.wall_deadline?))).collect();
@@ -339,7 +346,7 @@ impl Engine {
         }
     }
 
-    /// Whether the timer behind a descriptor was cancelled since its clock was set: the next read says so, once.
+    /// Returns whether a clock change has canceled this timerfd, and clears the flag so that only one read reports it.
     pub(crate) fn take_cancelled(&mut self, process: ProcessId, owner_fd: i32) -> bool {
         let timer = self
             .tasks

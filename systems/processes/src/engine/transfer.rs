@@ -1,4 +1,4 @@
-//! Reading and writing: a thread that would wait in the kernel waits here.
+//! Handles reads and writes. A thread that would block in the kernel is suspended by the engine instead.
 
 use std::os::fd::OwnedFd;
 use std::rc::Rc;
@@ -18,10 +18,11 @@ use crate::engine::memory::Memory;
 use crate::engine::poll::is_ready;
 use crate::engine::tasks::{ExitAction, Wait, WatchedFd};
 
-/// A write to the standard output takes the time of so many reads of the clock, 20 µs: who prints in a loop sees time pass.
+/// The simulated cost of a write to standard output, in clock reads (20 µs). This makes time advance for a program that
+/// prints in a loop.
 const STDOUT_WRITE_COST: u64 = 640;
 
-/// Reads only what is in memory.
+/// The `preadv2` flag that restricts a read to data in the page cache.
 const RWF_NOWAIT: u64 = 8;
 
 impl Engine {
@@ -44,7 +45,8 @@ impl Engine {
         Ok(action)
     }
 
-    /// Returns whether the kernel checks for signals in the middle of this call, and the call may take long enough to attract the watchdog.
+    /// Returns whether a signal could interrupt this call midway, and the call may take long enough to trigger the
+    /// watchdog.
     fn is_long_interruptible_call(&mut self, call: &Call) -> bool {
         const LARGE_TRANSFER_BYTES: u64 = 1 << 20;
         match call.number {
@@ -78,7 +80,7 @@ impl Engine {
                 Ok(Action::Return(count as i64))
             }
             Kind::Random => Err(self.nondeterminism_error(call, "readv of /dev/urandom")),
-            // Whether the real machine has a part of a file in memory is not to be seen.
+            // The state of the host's page cache must not be visible to the program.
             Kind::File if call.number == S::preadv2 => {
                 let registers = call.with_args(|args| args[5] &= !RWF_NOWAIT);
                 Ok(Action::KernelThen(registers, ExitAction::Restore))
@@ -118,7 +120,8 @@ impl Engine {
         }
     }
 
-    /// Standard output is taken from the program's memory: a pipe that is full would hold the program in the kernel.
+    /// Handles a write to standard output by copying the bytes from the program's memory. A full pipe would block the
+    /// program in the kernel.
     fn write_stdout(&mut self, call: &Call) -> Result<Action, CallError> {
         let [_, address, count, ..] = call.args;
         let iovecs =
@@ -141,7 +144,8 @@ impl Engine {
     }
 }
 
-/// Returns whether the kernel completes a call without blocking although its descriptor is not ready: the call is empty or invalid.
+/// Returns whether the kernel completes a call without blocking even though its descriptor is not ready. This happens
+/// if the call is empty or invalid.
 pub(crate) fn returns_immediately(call: &Call, descriptor: &Descriptor, watched: &WatchedFd) -> bool {
     let is_read = watched.events == PollFlags::POLLIN;
     let is_accept = matches!(call.number, S::accept | S::accept4);
@@ -164,7 +168,7 @@ pub(crate) fn returns_immediately(call: &Call, descriptor: &Descriptor, watched:
     }
 }
 
-/// Where the parts are that a call takes its bytes from, and their lengths.
+/// Reads an `iovec` array, and returns the address and length of each buffer.
 pub(crate) fn read_iovecs(memory: Memory, iov: u64, iovcnt: u64) -> Result<Vec<(u64, u64)>, Errno> {
     let bytes = memory.read_bytes(iov, iovcnt.min(1024) as usize * 16)?;
     let word = |bytes: &[u8]| u64::from_le_bytes(bytes.try_into().expect("8 bytes"));

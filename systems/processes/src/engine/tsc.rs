@@ -1,5 +1,7 @@
-//! The engine's thread does without the time stamp counter while programs run, as these do. The processor else changes that setting with each
-//! switch between them, which takes as long as all the rest of a stop.
+//! Disables the time-stamp counter (TSC) on the engine's thread while programs run.
+//!
+//! Programs run with the TSC disabled. If the engine's setting differed, every context switch between them would change
+//! it, which costs as much as the rest of a ptrace stop.
 
 use std::cell::Cell;
 
@@ -7,22 +9,22 @@ use super::Engine;
 use super::sys::{IS_TSC_ENABLED, disable_tsc, set_tsc_enabled};
 
 thread_local! {
-    /// How many [`TscGuard`] live on this thread.
+    /// The number of live [`TscGuard`] guards on this thread.
     static GUARD_COUNT: Cell<u32> = const { Cell::new(0) };
 }
 
-/// The counter is allowed again when the last of these is dropped.
+/// A guard that re-enables the TSC when the last guard on the thread is dropped.
 #[derive(Debug)]
 pub(crate) struct TscGuard(());
 
 impl TscGuard {
-    /// It is not forbidden yet: in most steps of a cluster no program runs.
+    /// Creates a guard without disabling the TSC yet, because no program runs in most simulation steps.
     pub(crate) fn new() -> TscGuard {
         GUARD_COUNT.set(GUARD_COUNT.get() + 1);
         TscGuard(())
     }
 
-    /// A program is about to run.
+    /// Disables the TSC. Call this just before a program runs.
     #[expect(clippy::unused_self, reason = "only an existing guard can enable the counter again")]
     pub(crate) fn disable_tsc(&self) {
         if IS_TSC_ENABLED.get() {
@@ -41,8 +43,11 @@ impl Drop for TscGuard {
 }
 
 impl Engine {
-    /// Does `work`, which calls [`Engine::run`] again and again, with less CPU time: the thread stays set up for programs between the calls.
-    /// Runs are the same with and without it. `work` may read clocks, but must start no process except through the engine.
+    /// Runs `work`, reducing the CPU cost of its repeated calls to [`Engine::run`] by keeping the thread set up for
+    /// programs between calls.
+    ///
+    /// This does not affect the result of a run. `work` may read clocks, but it must not start a process except through
+    /// the engine.
     pub fn with_batched_runs<T>(work: impl FnOnce() -> T) -> T {
         let _tsc_guard = TscGuard::new();
         work()
@@ -68,7 +73,7 @@ mod tests {
 
     #[test]
     fn host_can_read_clocks_while_tsc_is_disabled() {
-        // an allocator or a panic may do so at any time
+        // An allocator or a panic handler may read the clock at any time.
         let tsc_guard = TscGuard::new();
         tsc_guard.disable_tsc();
         assert!(Instant::now() <= Instant::now());

@@ -1,4 +1,5 @@
-//! One thread's turn: it runs from system call to system call until it waits.
+//! Runs one thread's turn (its time slice). The thread runs from one system call to the next until it blocks or is
+//! preempted.
 
 use std::time::Duration;
 
@@ -17,16 +18,19 @@ use crate::engine::tasks::{ResumeAction, Thread, ThreadId, Wait};
 use crate::error::Error;
 use crate::program::NodeId;
 
-/// A turn ends after so many calls: threads that spin until another has run would else wait for ever.
+/// The maximum number of system calls in one turn. Without this limit, a thread that polls for another thread's
+/// progress would run forever.
 const MAX_CALLS_PER_TURN: u32 = 100;
 
-/// After so many calls of a node in one moment, or when so much time passed in one turn, each further one waits until the next: who spins
-/// until it is later would else do so for ever, and others would not run meanwhile.
+/// The maximum number of system calls that a node makes in one instant of simulated time. Further calls wait for the
+/// next instant. Without this limit, a thread that polls until a later time would run forever and starve the other
+/// threads.
 pub(super) const MAX_CALLS_PER_INSTANT: u32 = 1000;
+/// The maximum simulated time that may pass in one turn before the thread's next system call has to wait.
 pub(super) const TIME_SLICE: Duration = Duration::from_millis(1);
 
 impl Engine {
-    /// Lets a thread run, and counts the time that passed on its node as its own use of the processor.
+    /// Runs a thread for one turn, and charges the time that passed on its node to the thread as CPU time.
     pub(crate) fn run_turn(&mut self, id: ThreadId) -> Result<(), Error> {
         let Thread { node, process, cpu_time: used, .. } = self.tasks.threads[&id];
         let mut stop = None;
@@ -50,13 +54,13 @@ impl Engine {
         result
     }
 
-    /// The time that a node's programs see, and how much of it passed in this turn.
+    /// Returns the current time on a node, and the time that has elapsed in this turn.
     pub(super) fn node_time_and_elapsed(&self, node: NodeId) -> (Duration, Duration) {
         let now = self.nodes[node.0].clock.since_start();
         (now, now.saturating_sub(self.time.turn_start))
     }
 
-    /// Until the thread waits. It may have stopped already.
+    /// Runs a thread until its turn ends. `stop` is a stop that has already been observed and must be handled first.
     fn run_until_blocked(&mut self, id: ThreadId, stop: Option<(Pid, Stop)>) -> Result<(), Error> {
         let mut pending_stop = stop;
         self.confirm_approval(id);
@@ -103,7 +107,7 @@ impl Engine {
             call_count += self.count_direct_calls(id);
             let is_own_stop = match stop {
                 Stop::Signal(libc::SIGSTOP) => false,
-                // At a breakpoint, unless it stops at each instruction.
+                // The trap is a breakpoint, unless the thread is being single-stepped.
                 Stop::Signal(libc::SIGTRAP) => self.is_single_stepping(id),
                 _ => true,
             };
@@ -151,8 +155,9 @@ impl Engine {
         }
     }
 
-    /// A thread calls the system just when the watchdog asks it to stop: the signal for that is still to come, and would interrupt the call.
-    /// So it comes first, and the thread makes the call once more. Says where it stops then.
+    /// Handles a system call that raced with the watchdog's `SIGSTOP`. The signal is still pending and would interrupt
+    /// the call, so this method lets the signal arrive first and makes the thread repeat the call. Returns the next
+    /// stop.
     fn restart_call_after_interrupt(&mut self, id: ThreadId) -> Result<Option<(Pid, Stop)>, Error> {
         let tid = self.tasks.threads[&id].tid;
         if let Some(entry) = try_read_registers(tid)? {
@@ -167,7 +172,7 @@ impl Engine {
         }
     }
 
-    /// Sees to what a thread stopped for in this turn, and says whether the turn goes on.
+    /// Handles a `ptrace` stop during the turn of thread `id`. Returns whether the turn continues.
     fn handle_stop(&mut self, id: ThreadId, stopped_id: ThreadId, stop: Stop, call_count: u32) -> Result<bool, Error> {
         Ok(match stop {
             Stop::Exited(exit) => {
@@ -178,14 +183,15 @@ impl Engine {
                 if call_count == MAX_CALLS_PER_TURN {
                     self.deprioritize_thread(id);
                 }
-                // What the engine has changed of a call holds only until another thread runs.
+                // The engine's changes to a call are valid only until another thread runs, so the turn cannot end in
+                // the middle of such a call.
                 self.handle_syscall_entry(id)?
                     && (call_count < MAX_CALLS_PER_TURN || self.tasks.threads[&id].exit_action.is_some())
             }
             Stop::SyscallExit if std::mem::take(&mut self.thread(id).in_long_call) => true,
             Stop::SyscallExit => {
                 self.handle_syscall_exit(id)?;
-                // Who takes a signal runs before others.
+                // End the turn if a signal is pending, so that its recipient runs first.
                 !self.signals.has_marked() && self.tasks.threads.get(&id).is_some_and(|thread| thread.wait.is_none())
             }
             Stop::Event(event) => self.handle_ptrace_event(id, event)?,
@@ -201,13 +207,15 @@ impl Engine {
 
     /// Returns whether the engine can single-step an interrupted thread without changing the run.
     ///
-    /// `interleave` counts each instruction of a followed thread, and a stub for direct calls may be halfway through updating its counters.
+    /// `interleave` counts each instruction of a thread that it single-steps, and a stub for direct calls may be
+    /// halfway through updating its counters.
     fn may_inspect(&self, id: ThreadId) -> bool {
         !self.is_single_stepping(id)
             && ptrace::getregs(self.tasks.threads[&id].tid).is_ok_and(|registers| !is_in_stub(registers.rip))
     }
 
-    /// How many calls the thread made without a stop since it went on.
+    /// Returns the number of direct (untraced) system calls that the thread has made since it last resumed, and adds
+    /// them to the node's count.
     fn count_direct_calls(&mut self, id: ThreadId) -> u32 {
         let node = self.tasks.threads[&id].node;
         let call_count = self.take_direct_call_count(id);
@@ -218,7 +226,8 @@ impl Engine {
         call_count
     }
 
-    /// Lets the thread run from where it stands. It has called the system so often in this turn.
+    /// Applies the thread's pending result and signal, and resumes it. `call_count` is the number of system calls that
+    /// it has made in this turn.
     fn resume_thread(&mut self, id: ThreadId, call_count: u32) -> Result<(), Error> {
         let thread = self.thread(id);
         let (tid, signal) = (thread.tid, std::mem::take(&mut thread.resume_signal));
@@ -262,21 +271,23 @@ impl Engine {
         ignore_esrch(sys::resume(thread.tid, until, signal))
     }
 
-    /// A signal arrives, or the program read the time stamp counter, which is made to fail.
+    /// Handles a signal-delivery-stop. A `SIGSEGV` may instead be a trapped read of the time stamp counter, which this
+    /// method emulates.
     fn handle_signal_stop(&mut self, id: ThreadId, signal: i32) -> Result<(), Error> {
         let thread = &self.tasks.threads[&id];
         let tid = thread.tid;
         if signal == libc::SIGSEGV {
             let Some(registers) = try_read_registers(tid)? else { return Ok(()) };
             let clock = &self.nodes[thread.node.0].clock;
-            // Each read that stops the program takes a microsecond: a loop that waits for a time would else stop 32 times as often.
+            // Each trapped read costs one microsecond. Otherwise, a loop that waits for a certain time would trap 32
+            // times as often.
             clock.charge_reads(READS_PER_MICROSECOND);
             let counter = nanoseconds(clock.read(libc::CLOCK_MONOTONIC));
             let code = crate::engine::memory::Memory(tid).read::<3>(registers.rip);
             if let Some(new_registers) =
                 code.ok().and_then(|instruction| processor::emulate_rdtsc(&registers, instruction, counter))
             {
-                // Who reads it in a loop waits for time to pass.
+                // A thread that reads the counter in a loop is waiting for time to pass.
                 let (now, elapsed) = self.node_time_and_elapsed(self.tasks.threads[&id].node);
                 if elapsed >= TIME_SLICE {
                     self.block_thread(id, Wait::Spin, Some(now));
@@ -289,7 +300,7 @@ impl Engine {
     }
 }
 
-/// None if the thread was killed: the next wait says so.
+/// Reads a thread's registers. Returns `None` if the thread was killed, which the next `waitpid` reports.
 pub(super) fn try_read_registers(tid: Pid) -> Result<Option<Registers>, Error> {
     match ptrace::getregs(tid) {
         Err(Errno::ESRCH) => Ok(None),
@@ -297,7 +308,7 @@ pub(super) fn try_read_registers(tid: Pid) -> Result<Option<Registers>, Error> {
     }
 }
 
-/// A thread that was killed is no failure: the next wait says so.
+/// Ignores the `ESRCH` of a `ptrace` request on a killed thread. The next `waitpid` reports the thread's exit.
 pub(crate) fn ignore_esrch(result: Result<(), Errno>) -> Result<(), Error> {
     match result {
         Err(Errno::ESRCH) => Ok(()),
@@ -305,7 +316,7 @@ pub(crate) fn ignore_esrch(result: Result<(), Errno>) -> Result<(), Error> {
     }
 }
 
-/// The thread that a clone, fork or exec event is about.
+/// Returns the tid that a clone, fork or exec event refers to (`PTRACE_GETEVENTMSG`).
 pub(crate) fn event_tid(tid: Pid) -> Result<Pid, Error> {
     Ok(Pid::from_raw(ptrace::getevent(tid).map_err(Error::system("reading a ptrace event"))? as i32))
 }

@@ -1,4 +1,5 @@
-//! Where the functions of the vDSO are: the small library that the kernel puts into every program, to read clocks without it.
+//! Locates and patches the clock functions of the vDSO. The vDSO is a small library that the kernel maps into every
+//! program, so that programs can read clocks without a system call.
 
 use std::collections::BTreeMap;
 

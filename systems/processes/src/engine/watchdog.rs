@@ -1,7 +1,8 @@
-//! A background thread that kills programs which exceed their [`Bounds`], and interrupts threads that may be spinning.
+//! A background thread that kills programs that exceed their [`Bounds`], and interrupts threads that may be spinning.
 //!
-//! The watchdog works in real time, so an interruption must not change the run. It interrupts a thread only after the thread has used CPU time
-//! without a stop, and never in a system call that a signal could cut short. [`crate::engine::spinning`] decides what happens next.
+//! The watchdog works in real time, so an interruption must not change the run. It interrupts a thread only after the
+//! thread has used CPU time without a stop, and never in a system call that a signal could interrupt.
+//! [`crate::engine::spinning`] decides what happens next.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,43 +18,47 @@ use nix::unistd::{Pid, gettid};
 use crate::engine::sys;
 use crate::program::{Bounds, NodeId};
 
-/// How often it looks.
+/// The real-time interval between the watchdog's checks.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// A thread is looked at when it has used the processor for so long without a stop, and then after each doubling.
+/// The CPU time that a thread may use without a stop before it is first inspected. The threshold doubles after each
+/// inspection.
 const FIRST_INSPECTION_DELAY: Duration = Duration::from_millis(20);
 
-/// The doubling ends at this interval of CPU time.
+/// The maximum CPU time between two inspections of a thread.
 const MAX_INSPECTION_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A program may call the system for so many times longer without ever waiting.
+/// A program that makes system calls but never blocks is killed after this multiple of [`Bounds::silence`].
 const NEVER_BLOCKS_FACTOR: u32 = 10;
 
+/// The engine's handle to the watchdog thread.
 #[derive(Debug)]
 pub(crate) struct Watchdog {
     state: Arc<SharedState>,
-    /// Its end is the thread's.
+    /// Dropping this sender stops the watchdog thread.
     shutdown: Option<Sender<()>>,
     thread: Option<JoinHandle<()>>,
 }
 
-/// What the engine tells the thread, and the other way round.
+/// The state that the engine shares with the watchdog thread.
 #[derive(Debug)]
 struct SharedState {
-    /// The engine's own thread.
+    /// The ID of the thread that runs the engine.
     engine_tid: Pid,
-    /// How often a program has stopped.
+    /// The number of times that a traced thread has stopped.
     stop_count: AtomicU64,
-    /// How often all programs waited.
+    /// The number of times that all programs have been blocked at once.
     idle_count: AtomicU64,
-    /// The process that runs, or 0.
+    /// The PID of the running process, or 0 if none is running.
     running_pid: AtomicI32,
-    /// Its thread, from when it is resumed until it has stopped.
+    /// The running thread, from the time that it is resumed until it stops.
     running_thread: Mutex<Option<RunningThread>>,
-    /// Interrupts threads just after they have stopped by themselves, which otherwise happens only on a busy machine.
+    /// Whether to interrupt threads just after they have stopped on their own. Outside of tests, this race occurs only
+    /// on a busy host.
     #[cfg(test)]
     injects_interrupts: std::sync::atomic::AtomicBool,
     processes: Mutex<BTreeMap<i32, WatchedProcess>>,
+    /// The first process that exceeded a limit, and a description of the violation.
     violation: Mutex<Option<(WatchedProcess, String)>>,
 }
 
@@ -75,7 +80,7 @@ impl RunningThread {
     }
 }
 
-/// A process that is watched.
+/// A process that the watchdog monitors.
 #[derive(Clone, Debug)]
 pub(crate) struct WatchedProcess {
     pub(crate) node: NodeId,
@@ -119,7 +124,7 @@ impl Watchdog {
         lock(&self.state.processes).remove(&process.as_raw());
     }
 
-    /// The engine lets a thread of this process run.
+    /// Records that the engine is about to run a thread of this process.
     pub(crate) fn set_running_process(&self, process: Pid) {
         self.state.running_pid.store(process.as_raw(), Ordering::Relaxed);
     }
@@ -143,7 +148,8 @@ impl Watchdog {
         thread.take()?.interrupted_after
     }
 
-    /// Interrupts threads at arbitrary moments until the watchdog is dropped. Runs must not change.
+    /// Interrupts threads at arbitrary moments until the watchdog is dropped. Tests use this method to check that
+    /// interruptions do not change a run.
     #[cfg(test)]
     pub(crate) fn inject_interrupts(&self) {
         self.state.injects_interrupts.store(true, Ordering::Relaxed);
@@ -161,13 +167,13 @@ impl Watchdog {
         self.state.stop_count.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// All programs wait.
+    /// Records that all programs are blocked.
     pub(crate) fn record_idle(&self) {
         self.state.running_pid.store(0, Ordering::Relaxed);
         self.state.idle_count.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Whom it killed, and why.
+    /// Takes the process that the watchdog killed and the reason, if there is one.
     pub(crate) fn take_violation(&self) -> Option<(WatchedProcess, String)> {
         lock(&self.state.violation).take()
     }
@@ -177,20 +183,22 @@ impl Drop for Watchdog {
     fn drop(&mut self) {
         drop(self.shutdown.take());
         if let Some(thread) = self.thread.take() {
-            // It has no way to panic that matters now.
+            // A panic in the watchdog thread no longer matters during shutdown.
             let _ = thread.join();
         }
     }
 }
 
-/// How often programs had stopped and all had waited when that last changed, and how long they have worked since.
+/// Tracks how long programs have run without making progress.
 struct ProgressTracker {
+    /// The last observed stop count, and the CPU time used since it changed.
     since_stop: (u64, Duration),
+    /// The last observed idle count, and the CPU time used since it changed.
     since_idle: (u64, Duration),
     current_burst: Option<CpuBurst>,
 }
 
-/// A period in which one thread has run without stopping by itself.
+/// A period during which one thread has run without stopping on its own.
 struct CpuBurst {
     tid: Pid,
     /// The value of [`SharedState::stop_count`] throughout the period.
@@ -201,15 +209,17 @@ struct CpuBurst {
     next_inspection: Duration,
 }
 
-/// How much everybody had worked at the last look. On a busy machine that says more than real time: who gets no processor is not guilty.
+/// The CPU usage at the last check. Limits are based on CPU time rather than real time, so that a program is not
+/// penalized for being starved on a busy host.
 struct CpuUsage {
     last_check: Instant,
-    /// In nanoseconds, by the number of each process, and of the engine's thread.
+    /// The CPU time of each process and of the engine's thread, keyed by host ID.
     cpu_ns: BTreeMap<i32, u64>,
 }
 
 impl CpuUsage {
-    /// How long the programs and the engine have worked since the last look. A program that is stuck in a system call does so, too.
+    /// Returns the CPU time that the programs and the engine have used since the last check. If a program is stuck in a
+    /// system call, returns the elapsed real time instead.
     fn since_last_check(&mut self, cpu_ns: BTreeMap<i32, u64>, is_stuck: bool) -> Duration {
         let real_elapsed = std::mem::replace(&mut self.last_check, Instant::now()).elapsed();
         let previous = std::mem::replace(&mut self.cpu_ns, cpu_ns);
@@ -221,8 +231,8 @@ impl CpuUsage {
 }
 
 impl SharedState {
-    /// Interrupts a thread that has run for long without a stop, so that the engine can inspect it. The lock keeps the engine from resuming
-    /// any thread meanwhile, which may take long on a busy machine.
+    /// Interrupts a thread that has run for a long time without a stop, so that the engine can inspect it. The lock
+    /// prevents the engine from resuming any thread during this check, which can be slow on a busy host.
     fn interrupt_long_running_thread(&self, progress: &mut ProgressTracker) {
         let mut running = lock(&self.running_thread);
         let Some(running) = running.as_mut() else { return };
@@ -240,6 +250,7 @@ impl SharedState {
         }
     }
 
+    /// Performs one periodic check, and kills any node that exceeds its CPU or memory limit.
     fn check_limits(&self, bounds: &Bounds, progress: &mut ProgressTracker, cpu_usage: &mut CpuUsage) {
         let running = self.running_pid.load(Ordering::Relaxed);
         self.interrupt_long_running_thread(progress);
@@ -286,7 +297,8 @@ impl SharedState {
         }
     }
 
-    /// Kills all processes of a node: whoever took too much may have passed it on.
+    /// Records a violation and kills all processes of the offender's node, because the offender may have passed its
+    /// resources on to another process.
     fn kill_node(&self, processes: &BTreeMap<i32, WatchedProcess>, offender: &WatchedProcess, reason: String) {
         lock(&self.violation).get_or_insert((offender.clone(), reason));
         for (&pid, _) in processes.iter().filter(|(_, process)| process.node == offender.node) {
@@ -295,19 +307,19 @@ impl SharedState {
     }
 }
 
-/// The processor time that a thread has used.
+/// Returns the CPU time that a thread has used, or 0 if it cannot be read.
 fn thread_cpu_time_nanos(thread: Pid) -> u64 {
     let text = fs::read_to_string(format!("/proc/{thread}/schedstat")).unwrap_or_default();
     text.split(' ').next().and_then(|nanos| nanos.parse().ok()).unwrap_or_default()
 }
 
-/// Whether a thread waits in the kernel.
+/// Returns whether a thread is sleeping in the kernel.
 fn is_sleeping(thread: Pid) -> bool {
     let text = fs::read_to_string(format!("/proc/{thread}/stat")).unwrap_or_default();
     text.rsplit(") ").next().is_some_and(|rest| rest.starts_with(['S', 'D']))
 }
 
-/// Memory that is shared counts for one of those who share it: the one that has more of its own.
+/// Returns the resident memory of a process, excluding shared pages.
 fn resident_bytes(pid: i32) -> u64 {
     let text = fs::read_to_string(format!("/proc/{pid}/statm")).unwrap_or_default();
     let pages =
@@ -315,7 +327,7 @@ fn resident_bytes(pid: i32) -> u64 {
     pages(1).saturating_sub(pages(2)) * 4096
 }
 
-/// What is behind it is whole at any time, also when its holder panicked.
+/// Locks a mutex and ignores poisoning. The guarded data is consistent at all times, even if a holder panicked.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,5 +1,5 @@
-//! Carries what programs send to one another over links that lose packets: a connection sends again what was lost, as
-//! [`super::retransmission`] has it. Datagrams are lost for good.
+//! Transports traffic between programs over lossy links. Connections retransmit lost segments, as described in
+//! [`super::retransmission`]. Lost datagrams are not retransmitted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddrV4};
@@ -10,44 +10,45 @@ use super::retransmission::{CONNECT_TIMEOUT, IDLE_CHECK_INTERVAL};
 use super::{Hosts, Links, NetworkEvent, Packet, PacketKind, Way};
 use crate::{Error, Event, NodeId, Refusal};
 
-/// All that is on its way between the hosts of a cluster.
+/// Tracks and delivers all traffic that is in flight between the hosts of a cluster.
 #[derive(Debug, Default)]
 pub struct Carrier {
     pub(super) hosts: BTreeMap<Ipv4Addr, NodeId>,
     loopback_clients: BTreeSet<Ipv4Addr>,
     pub(super) flows: BTreeMap<Side, Flow>,
+    /// The scheduled steps, ordered by time and then by sequence number.
     schedule: BTreeMap<(Duration, u64), ScheduledStep>,
     last_sequence: u64,
-    /// When connections are looked at next on which nothing may have come for long.
+    /// The time of the next keepalive check of idle connections.
     pub(super) next_idle_check: Option<Duration>,
     pub(super) client_events: Vec<NetworkEvent>,
 }
 
-/// What happens at some time.
+/// A network action that is scheduled for a specific time.
 #[derive(Debug)]
 pub(super) enum ScheduledStep {
-    /// Something arrives that this side sent.
+    /// A segment that this side sent arrives.
     Arrival(Side),
-    /// This side sends again what was lost.
+    /// This side retransmits its lost segments.
     Retransmit(Side),
-    /// This side has tried long enough to open a connection.
+    /// This side's connection attempt times out.
     ConnectTimeout(Side),
     Datagram {
         from: SocketAddrV4,
         to: SocketAddrV4,
         bytes: Vec<u8>,
     },
-    /// Nobody took a datagram, and its sender learns it.
+    /// The sender of a datagram learns that no socket accepted it.
     Refused {
         from: SocketAddrV4,
         to: SocketAddrV4,
     },
 }
 
-/// How often it looks at a way that holds packets.
+/// The polling interval for a link that is holding packets.
 const HELD_POLL_INTERVAL: Duration = Duration::from_millis(1);
 
-/// What TCP puts into a frame of Ethernet.
+/// The TCP payload that fits into one Ethernet frame.
 const MAX_SEGMENT_BYTES: usize = 1448;
 
 impl Carrier {
@@ -56,17 +57,19 @@ impl Carrier {
         self.hosts.insert(address, node);
     }
 
-    /// What comes from this address also reaches programs that listen on their loopback alone, as it does from a client on their machine.
+    /// Lets connections from this address also reach programs that listen only on loopback, as if the client ran on the
+    /// same machine.
     pub fn allow_loopback_access(&mut self, client: Ipv4Addr) {
         self.loopback_clients.insert(client);
     }
 
-    /// When something happens next.
+    /// Returns the time of the next scheduled network action.
     pub fn next(&self) -> Option<Duration> {
         self.schedule.first_key_value().map(|(&(time, _), _)| time).into_iter().chain(self.next_idle_check).min()
     }
 
-    /// Machines that lost their power send nothing again. To be called before the programs run on.
+    /// Discards the flows of machines that have lost power, so that those machines do not retransmit. Call this method
+    /// before the programs resume.
     pub fn drop_powered_off_flows(&mut self, hosts: &impl Hosts) {
         let powered_off: Vec<Ipv4Addr> =
             self.hosts.iter().filter(|&(_, &node)| hosts.is_off(node)).map(|(&address, _)| address).collect();
@@ -75,7 +78,7 @@ impl Carrier {
         }
     }
 
-    /// Takes what a program did with the network; what is something else comes back.
+    /// Handles a program's network event. Returns the event unchanged if it does not involve sending traffic.
     pub fn route(&mut self, now: Duration, event: Event, links: &mut impl Links) -> Option<Event> {
         match event {
             Event::Dials { end, from, to, .. } => self.open(now, Side::Program(end), from, to, links),
@@ -93,7 +96,7 @@ impl Carrier {
         None
     }
 
-    /// Brings what has arrived by now to the programs, and says what the caller's own clients got.
+    /// Delivers all traffic that is due at `now` to the programs, and returns the events for the caller's own clients.
     pub fn deliver_due(
         &mut self,
         now: Duration,
@@ -126,8 +129,8 @@ impl Carrier {
         Ok(std::mem::take(&mut self.client_events))
     }
 
-    /// What is under way from one host to another arrives at `deadline` at the latest: the link on which it queued is
-    /// wide again.
+    /// Makes all traffic in flight from `from` to `to` arrive no later than `deadline`. Call this method when a
+    /// bandwidth limit on the link is lifted.
     pub fn expedite(&mut self, from: Ipv4Addr, to: Ipv4Addr, deadline: Duration) {
         let is_on_link = |local: &SocketAddrV4, remote: &SocketAddrV4| (*local.ip(), *remote.ip()) == (from, to);
         let mut steps = Vec::new();
@@ -178,10 +181,11 @@ impl Carrier {
         }
     }
 
-    /// Sends a segment to the peer of a side, after all that it sent before.
+    /// Sends a segment to a side's peer. The segment arrives after all segments that the side sent earlier.
     pub(super) fn send(&mut self, now: Duration, side: Side, segment: Segment, links: &mut impl Links) {
         let Some(flow) = self.flows.get_mut(&side) else { return };
-        // Once what was lost is under way again, no timer is left that would send what waits behind it.
+        // Queue the segment only if the previous one awaits retransmission. Once the lost segments are in flight again,
+        // no timer remains that would send a queued segment.
         let is_queued = flow.in_flight.back().is_some_and(|last| last.arrives_at.is_none());
         if flow.loss_count > 0 {
             links.queued(now, &Packet { is_repeated: false, ..flow.packet(&segment) });
@@ -195,7 +199,7 @@ impl Carrier {
         }
     }
 
-    /// The first segments of a side arrive.
+    /// Delivers the segments of a side that are due, in order.
     fn deliver_due_segments(
         &mut self,
         now: Duration,
@@ -233,7 +237,7 @@ impl Carrier {
         Ok(())
     }
 
-    /// Gives a segment to the peer of `side`. Says whether its machine answers.
+    /// Delivers a segment to the peer of `side`. Returns whether the peer's machine acknowledges it.
     fn deliver_segment(
         &mut self,
         now: Duration,
@@ -288,7 +292,7 @@ impl Carrier {
         Ok(true)
     }
 
-    /// Forgets a connection when this was the last that is sent on it.
+    /// Removes both flows of a connection if this segment ends the connection.
     fn remove_if_closed(&mut self, side: Side, peer: Side, last: &Segment) {
         let is_abort = matches!(last, Segment::Refuse(_) | Segment::Reset);
         if let (Segment::Finish, Some(flow)) = (last, self.flows.get_mut(&side)) {
@@ -301,7 +305,8 @@ impl Carrier {
         }
     }
 
-    /// Somebody opens a connection to a program. A machine without room for it says nothing.
+    /// Handles a connection request (SYN) to a program. Returns `false` if the machine has no room for the connection
+    /// and drops the request silently.
     fn handle_syn(&mut self, now: Duration, side: Side, hosts: &mut impl Hosts, links: &mut impl Links) -> bool {
         let Flow { local, remote, .. } = self.flows[&side];
         let node = self.hosts.get(remote.ip()).copied();
@@ -326,7 +331,7 @@ impl Carrier {
         true
     }
 
-    /// A machine itself answers, since none of its sockets does.
+    /// Sends a response from the machine's kernel, because no socket handles the segment.
     fn respond_from_kernel(&mut self, now: Duration, side: Side, segment: Segment, links: &mut impl Links) {
         let Flow { local, remote, .. } = self.flows[&side];
         self.last_sequence += 1;

@@ -1,4 +1,4 @@
-//! What one side of a connection sends, in order.
+//! The state of one direction of a connection: the ordered segments that one side sends.
 
 use std::collections::VecDeque;
 use std::net::SocketAddrV4;
@@ -7,20 +7,21 @@ use std::time::Duration;
 use super::{Client, Links, Packet, PacketKind, Way};
 use crate::{End, Refusal};
 
-/// Who holds one end of a connection.
+/// The owner of one end of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Side {
     Program(End),
     Client(Client),
-    /// A machine itself, which answers what goes to none of its sockets.
+    /// A machine's kernel, which responds to segments that match none of its sockets.
     Machine(u64),
 }
 
-/// What a side sends.
+/// A simplified TCP segment.
 #[derive(Clone, Debug)]
 pub(super) enum Segment {
+    /// Requests a connection (SYN).
     Open,
-    /// The answer to that.
+    /// Accepts a connection request (SYN-ACK).
     Accept,
     Refuse(Refusal),
     Bytes(Vec<u8>),
@@ -28,38 +29,39 @@ pub(super) enum Segment {
     Reset,
 }
 
-/// What one side of a connection sends.
+/// The sending state of one side of a connection.
 #[derive(Debug)]
 pub(super) struct Flow {
     pub(super) local: SocketAddrV4,
     pub(super) remote: SocketAddrV4,
-    /// It opened the connection.
+    /// Whether this side opened the connection.
     is_initiator: bool,
-    /// The connection stands.
+    /// Whether the connection is established.
     pub(super) is_established: bool,
-    /// Its last segment has arrived.
+    /// Whether this side's final segment has arrived.
     pub(super) is_finished: bool,
     pub(super) peer: Option<Side>,
-    /// What has not arrived, in order.
+    /// The segments that have not arrived yet, in order.
     pub(super) in_flight: VecDeque<InFlightSegment>,
-    /// How often the first of them was lost. Those behind it wait.
+    /// The number of times that the first segment in flight has been lost. Later segments wait behind it.
     pub(super) loss_count: u32,
-    /// When the earliest was sent that arrived, and whose acknowledgement was lost.
+    /// The send time of the earliest segment that arrived but whose acknowledgment was lost.
     pub(super) unacknowledged_since: Option<Duration>,
-    /// When the other side was last heard of.
+    /// The last time that anything was received from the peer.
     pub(super) last_received_at: Duration,
 }
 
+/// A segment that has been sent but has not arrived.
 #[derive(Debug)]
 pub(super) struct InFlightSegment {
     pub(super) sent_at: Duration,
-    /// `None` if it has to be sent again.
+    /// The arrival time, or `None` if the segment must be retransmitted.
     pub(super) arrives_at: Option<Duration>,
     pub(super) segment: Segment,
 }
 
 impl Flow {
-    /// One that opens a connection, which has no peer yet, or one that answers.
+    /// Creates a flow. `peer` is `None` for the side that opens the connection, and is set for the side that responds.
     pub(super) fn new(now: Duration, local: SocketAddrV4, remote: SocketAddrV4, peer: Option<Side>) -> Flow {
         let is_responder = peer.is_some();
         Flow {
@@ -85,19 +87,20 @@ impl Flow {
         Packet { from: self.local, to: self.remote, kind, bytes, is_repeated: self.loss_count > 0 }
     }
 
-    /// When a segment arrives that leaves now, after those before it; `None` if it is lost.
+    /// Sends a segment over the link and returns its arrival time, or `None` if it is lost. A segment never arrives
+    /// before earlier segments.
     pub(super) fn transmit(&self, now: Duration, segment: &Segment, links: &mut impl Links) -> Option<Duration> {
         let latency = links.send(now, &self.packet(segment)).into_iter().min()?;
         let last = self.in_flight.back().and_then(|sent| sent.arrives_at);
         Some(last.map_or(now + latency, |last| last.max(now + latency)))
     }
 
-    /// Whether something arrives by now.
+    /// Returns whether the first segment in flight is due at `now`.
     pub(super) fn has_due_segment(&self, now: Duration) -> bool {
         self.in_flight.front().and_then(|sent| sent.arrives_at).is_some_and(|at| at <= now)
     }
 
-    /// Whether an acknowledgement comes back now.
+    /// Returns whether the reverse link can carry an acknowledgment at `now`.
     pub(super) fn can_receive_ack(&self, now: Duration, links: &impl Links) -> bool {
         links.way(now, *self.remote.ip(), *self.local.ip()) != Way::Cut
     }

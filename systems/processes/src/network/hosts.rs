@@ -1,16 +1,17 @@
-//! The machines of a network, with their sockets: those of an engine, or of a cluster of either kind.
+//! The interface through which a network accesses the machines and sockets of an [`Engine`] or a [`Cluster`].
 
 use std::net::SocketAddrV4;
 
 use crate::{Cluster, End, Engine, Error, NodeId, Refusal, Timeouts};
 
-/// What a network does to programs. Each method is that of [`Engine`] with the same name.
+/// The operations that a network performs on programs. Each method corresponds to the [`Engine`] method with the same
+/// name.
 #[expect(missing_docs, reason = "the implementations document these methods")]
 pub trait Hosts {
     fn dial(&mut self, node: NodeId, port: u16, from: SocketAddrV4) -> Result<End, Refusal>;
     fn connected(&mut self, end: End) -> Result<(), Error>;
     fn refuse(&mut self, end: End, why: Refusal);
-    /// Says whether the socket was open.
+    /// Delivers bytes to a socket, and returns whether the socket was open.
     fn deliver(&mut self, end: End, bytes: &[u8]) -> bool;
     fn finish(&mut self, end: End);
     fn reset(&mut self, end: End) -> Result<(), Error>;
@@ -19,7 +20,8 @@ pub trait Hosts {
     fn is_off(&self, node: NodeId) -> bool;
     fn deliver_datagram(&mut self, node: NodeId, from: SocketAddrV4, to: SocketAddrV4, bytes: &[u8]) -> bool;
     fn datagram_refused(&mut self, node: NodeId, from: SocketAddrV4, to: SocketAddrV4);
-    /// What a program sent has arrived, and it may send more. An engine finds out by itself.
+    /// Reports that bytes sent by a program have arrived, so the program may send more. An [`Engine`] tracks this
+    /// itself.
     fn arrived(&mut self, end: End, bytes: usize);
 }
 

@@ -1,65 +1,69 @@
-//! The links between hosts, as whoever has a network describes them.
+//! The interface through which a network implementation describes the links between hosts.
 
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
-/// What a host sends to another one.
+/// A packet that one host sends to another.
 #[derive(Clone, Copy, Debug)]
 pub struct Packet<'a> {
-    /// The address of who sends it.
+    /// The source address.
     pub from: SocketAddrV4,
-    /// The address of who gets it.
+    /// The destination address.
     pub to: SocketAddrV4,
-    /// What it is.
+    /// The type of the packet.
     pub kind: PacketKind,
-    /// What it carries.
+    /// The payload.
     pub bytes: &'a [u8],
-    /// Whether it was lost before, and is sent again.
+    /// Whether the packet is a retransmission.
     pub is_repeated: bool,
 }
 
-/// Which packets lose what they carry when they are lost.
+/// The type of a packet, which determines whether it is retransmitted after a loss.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PacketKind {
-    /// It opens a connection: SYN.
+    /// A connection request (SYN).
     Open,
-    /// It belongs to one. `dialled` says whether its sender opened the connection.
+    /// A segment of a connection.
     Segment {
-        /// See there.
+        /// Whether the sender is the side that opened the connection.
         dialled: bool,
     },
-    /// It stands for itself, and nobody sends it again.
+    /// A UDP datagram, which is never retransmitted.
     Datagram,
 }
 
-/// How packets pass from one host to another at some time.
+/// The state of the link from one host to another.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Way {
-    /// They arrive.
+    /// Packets are delivered.
     #[default]
     Open,
-    /// They wait until the way is open.
+    /// Packets are held until the link opens.
     Held,
-    /// They are lost.
+    /// Packets are dropped.
     Cut,
 }
 
-/// What the links do to packets. A connection survives it, as TCP has it.
+/// Decides how the links between hosts delay, duplicate and drop packets. Connections recover from these faults as TCP
+/// does.
 pub trait Links {
-    /// How long a packet takes that leaves now, once for each copy that arrives; nothing if it is lost.
+    /// Returns the latency of each delivered copy of a packet that is sent at `now`. An empty result means that the
+    /// packet is lost.
     fn send(&mut self, now: Duration, packet: &Packet<'_>) -> Vec<Duration>;
 
-    /// How packets pass now.
+    /// Returns the state of the link from `from` to `to` at time `now`.
     fn way(&self, now: Duration, from: Ipv4Addr, to: Ipv4Addr) -> Way;
 
-    /// Whether bytes queue on this way. Then they go in segments of the usual size, so that the first do not wait for the last.
+    /// Returns whether the link has limited bandwidth. Data on such a link is split into normal-sized segments, so that
+    /// the first bytes do not wait for the last.
     fn is_narrow(&self, _from: Ipv4Addr, _to: Ipv4Addr) -> bool {
         false
     }
 
-    /// A segment is sent behind one that was lost: it can't arrive before both are sent again.
+    /// Called when a segment is sent behind a lost segment. It cannot arrive until both have been retransmitted.
     fn queued(&mut self, _now: Duration, _packet: &Packet<'_>) {}
 
-    /// A packet has arrived; if it has bytes of a connection, at a socket that is open.
+    /// Called when a packet arrives. For a packet with connection data, this method is called only if the receiving
+    /// socket is open.
     fn arrived(&mut self, _now: Duration, _packet: &Packet<'_>) {}
 }

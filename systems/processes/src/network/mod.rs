@@ -1,8 +1,8 @@
-//! The network between machines: [`Carrier`] has it for any links, and [`Network`] is a small one with latency, cuts, and clients that the
-//! caller plays.
+//! Simulates the network between machines. [`Carrier`] transports traffic over arbitrary links. [`Network`] is a
+//! simple, complete network with latency, partitions, and clients that the caller controls.
 //!
-//! It behaves as TCP and UDP do over links that lose packets: on a connection a cut loses nothing for good, since segments are sent
-//! again, each time after twice the time.
+//! The network behaves like TCP and UDP over lossy links. A partition does not permanently lose data on a connection,
+//! because segments are retransmitted with exponential backoff.
 
 mod carrier;
 mod flow;
@@ -22,9 +22,9 @@ pub use links::{Links, Packet, PacketKind, Way};
 /// An engine's nodes, and the network between them.
 #[derive(Debug)]
 pub struct Network {
-    /// The engine, for all that isn't the network's.
+    /// The engine. Use it for all operations that do not involve the network.
     pub engine: Engine,
-    /// The mean time that a segment takes from host to host.
+    /// The mean one-way latency of a segment.
     pub latency: Duration,
     rng_state: u64,
     hosts: Vec<(Ipv4Addr, NodeId)>,
@@ -34,24 +34,24 @@ pub struct Network {
     pending_events: Vec<NetworkEvent>,
 }
 
-/// A connection that the caller opened.
+/// Identifies a client connection that the caller opened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Client(u64);
 
-/// What the caller of [`Network::next`] learns.
+/// An event that [`Network::next`] returns.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NetworkEvent {
-    /// A client's connection stands.
+    /// A client's connection was established.
     Connected(Client),
-    /// It did not come about.
+    /// A client's connection attempt failed.
     Failed(Client, Refusal),
-    /// Bytes came for a client.
+    /// A client received bytes.
     Received(Client, Vec<u8>),
-    /// Its connection is over.
+    /// A client's connection was closed.
     Closed(Client),
-    /// A program tried to reach a host that is not in the cluster, and was told that there is none.
+    /// A program tried to connect to a host outside the cluster, and the attempt failed as unreachable.
     Unreachable(NodeId, SocketAddrV4),
-    /// A program listens, printed something, lacks something or ended.
+    /// A program started listening, wrote output, used an unsupported feature or exited.
     Program(Event),
 }
 
@@ -63,7 +63,7 @@ struct Partition {
 }
 
 impl Network {
-    /// A network without hosts. The seed is its own: other latencies, the same programs.
+    /// Creates a network with no hosts. `seed` determines only the latencies, and is independent of the engine's seed.
     pub fn new(engine: Engine, seed: u64) -> Network {
         Network {
             engine,
@@ -86,12 +86,13 @@ impl Network {
         Ok(node)
     }
 
-    /// Cuts these hosts off from all others for a time. They still reach one another.
+    /// Partitions these hosts from all other hosts between the times `from` and `until`. The isolated hosts can still
+    /// reach each other.
     pub fn partition(&mut self, isolated: impl IntoIterator<Item = Ipv4Addr>, from: Duration, until: Duration) {
         self.partitions.push(Partition { from, until, isolated: isolated.into_iter().collect() });
     }
 
-    /// Opens a connection from the caller, who has this address.
+    /// Opens a client connection from the IP address `client_ip` to `to`.
     pub fn dial(&mut self, client_ip: Ipv4Addr, to: SocketAddrV4) -> Client {
         self.client_count += 1;
         let client = Client(self.client_count);
@@ -116,7 +117,7 @@ impl Network {
         self.carrier.send(now, Side::Client(client), segment, &mut links);
     }
 
-    /// Runs the cluster until something happens that the caller should know, at `until` at the latest: then there is `None`.
+    /// Runs the cluster until the next event for the caller. Returns `None` if no event occurs by the time `until`.
     pub fn next(&mut self, until: Duration) -> Result<Option<NetworkEvent>, Error> {
         Engine::with_batched_runs(|| self.run_until(until))
     }
@@ -167,7 +168,7 @@ fn links<'a>(partitions: &'a [Partition], latency: Duration, rng_state: &'a mut 
 
 impl Links for NetworkLinks<'_> {
     fn send(&mut self, now: Duration, packet: &Packet<'_>) -> Vec<Duration> {
-        // an exponential distribution, above half of the mean
+        // The latency is half of the mean plus an exponentially distributed delay.
         let uniform = f64::from((self.next_u64() >> 32) as u32) / 2_f64.powi(32);
         let latency = self.latency.mul_f64(0.5 - 0.5 * (1.0 - uniform).ln());
         let is_open = self.way(now, *packet.from.ip(), *packet.to.ip()) == Way::Open;
@@ -186,7 +187,7 @@ impl Links for NetworkLinks<'_> {
 }
 
 impl NetworkLinks<'_> {
-    /// The next random number, by `SplitMix64`.
+    /// Returns the next random number from the `SplitMix64` generator.
     fn next_u64(&mut self) -> u64 {
         *self.rng_state = self.rng_state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (*self.rng_state ^ *self.rng_state >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);

@@ -1,5 +1,5 @@
-//! What was lost is sent again, each time after twice the time, until a connection is given up (RFC 6298 and RFC 9293; the times are
-//! Linux's).
+//! Retransmits lost segments with exponential backoff until the connection times out. See RFC 6298 and RFC 9293. The
+//! timeouts are the Linux defaults.
 
 use std::time::Duration;
 
@@ -8,22 +8,24 @@ use super::flow::Side;
 use super::{Hosts, Links, NetworkEvent, Way};
 use crate::{Error, Refusal};
 
-/// How long TCP waits before it sends again what opens a connection, and what comes later.
+/// The initial retransmission timeouts (RTO) for a connection request and for an established connection.
 const INITIAL_RTO: [Duration; 2] = [Duration::from_secs(1), Duration::from_millis(200)];
 
-/// It never waits longer.
+/// The maximum retransmission timeout.
 const MAX_RTO: Duration = Duration::from_mins(2);
 
-/// When it gives up to open a connection, and one that stands: `tcp_syn_retries` and `tcp_retries2` of tcp(7).
+/// The time after which a connection attempt fails. See `tcp_syn_retries` in `tcp(7)`.
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(127);
+/// The time after which an established connection fails if its data is not acknowledged. See `tcp_retries2` in
+/// `tcp(7)`.
 const DEFAULT_ACK_TIMEOUT: Duration = Duration::from_millis(924_600);
 
-/// How often it looks at connections without traffic.
+/// The interval between checks of idle connections.
 pub(super) const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Carrier {
-    /// What is under way is lost, and is sent again later: at `deadline` at the latest, when the program wants to give
-    /// up.
+    /// Marks all of a side's segments in flight as lost, and schedules their retransmission. The retransmission is no
+    /// later than `deadline`, the time at which the program's own timeout expires.
     pub(super) fn mark_lost(&mut self, now: Duration, side: Side, deadline: Option<Duration>) {
         let Some(flow) = self.flows.get_mut(&side) else { return };
         flow.in_flight.iter_mut().for_each(|in_flight| in_flight.arrives_at = None);
@@ -71,7 +73,7 @@ impl Carrier {
         Ok(())
     }
 
-    /// A connection that gets no answer is over for this side.
+    /// Ends a side's connection because its peer did not respond.
     pub(super) fn time_out_connection(&mut self, side: Side, hosts: &mut impl Hosts) -> Result<(), Error> {
         let was_established = self.flows.remove(&side).is_some_and(|flow| flow.is_established);
         match side {
@@ -84,7 +86,8 @@ impl Carrier {
         Ok(())
     }
 
-    /// The other machine has taken what this side sent then, and says so.
+    /// Handles the acknowledgment of a segment that this side sent at `sent_at`. The acknowledgment is lost if the
+    /// reverse link is partitioned.
     pub(super) fn acknowledge(&mut self, now: Duration, side: Side, sent_at: Duration, links: &impl Links) {
         let Some(flow) = self.flows.get_mut(&side) else { return };
         flow.loss_count = 0;
@@ -96,7 +99,7 @@ impl Carrier {
         }
     }
 
-    /// Ends connections on which nothing came for longer than their programs want: `SO_KEEPALIVE`.
+    /// Ends idle connections whose keepalive probes (`SO_KEEPALIVE`) have timed out.
     pub(super) fn check_keepalives(
         &mut self,
         now: Duration,

@@ -59,7 +59,8 @@ impl Emulator {
     fn detect() -> Option<Emulator> {
         match OS {
             "linux" => {
-                // Emulators make /proc/self/exe point to the guest program. The link of the thread shows what the kernel really runs.
+                // Emulators make `/proc/self/exe` point to the guest program. The thread's link shows the executable
+                // that the kernel actually runs.
                 let executable = fs::read_link("/proc/thread-self/exe").ok();
                 let executable = executable.filter(|real| fs::read_link("/proc/self/exe").ok().as_ref() != Some(real));
                 let name = executable.as_ref().and_then(|path| path.file_name()?.to_str());

@@ -1,24 +1,27 @@
-//! The addresses of a cluster in real time: all are of this machine's loopback, and each node has two. Others find it at the first one,
-//! where whoever carries connections listens for it; its program listens at the second.
+//! Assigns loopback addresses to the nodes of a real-time cluster. Each node has two addresses. Peers connect to the
+//! proxy address, where netsplit accepts connections on the node's behalf. The node's program listens on the second
+//! address.
 
 use std::io::{self, ErrorKind};
 use std::net::{Ipv4Addr, TcpListener};
 
 use crate::NodeId;
 
-/// Who listens here on the first address of a run has all of that run.
+/// A process claims all addresses of a run by listening on this port at the run's first address.
 const CLAIM_PORT: u16 = 47_111;
 
-/// The addresses of one run: 127.R.1.N is where others find node N, and 127.R.2.N where its program listens.
+/// The loopback addresses of one run. For run R and node N, 127.R.1.N is the proxy address and 127.R.2.N is the address
+/// that the program listens on.
 #[derive(Debug)]
 pub(super) struct Addresses {
     run_id: u8,
-    /// Those that the cluster's texts have, by node.
+    /// The address of each node as it appears in the cluster's configuration.
     nodes: Vec<Ipv4Addr>,
     _claim: TcpListener,
 }
 
-/// The address by which the texts of a cluster in real time say where the program of the node at this address listens.
+/// Returns the placeholder for the listen address of the node at `address`. Use the placeholder in the arguments and
+/// configuration of a real-time cluster, which replaces it with the actual loopback address.
 #[must_use]
 pub fn listen_address(address: Ipv4Addr) -> Ipv4Addr {
     let [first, second, high, low] = address.octets();
@@ -26,7 +29,7 @@ pub fn listen_address(address: Ipv4Addr) -> Ipv4Addr {
 }
 
 impl Addresses {
-    /// The first run whose addresses nobody on this machine has.
+    /// Claims the first address range that no other run on this machine is using.
     pub(super) fn claim() -> io::Result<Addresses> {
         for run_id in 1..u8::MAX {
             match TcpListener::bind((Ipv4Addr::new(127, run_id, 0, 1), CLAIM_PORT)) {
@@ -38,17 +41,17 @@ impl Addresses {
         Err(ErrorKind::AddrInUse.into())
     }
 
-    /// Adds the next node, which texts name so.
+    /// Adds the next node, with the address that the configuration uses for it.
     pub(super) fn add(&mut self, address: Ipv4Addr) {
         self.nodes.push(address);
     }
 
-    /// Where others find a node.
+    /// Returns the address at which peers connect to a node.
     pub(super) fn proxy_ip(&self, node: NodeId) -> Ipv4Addr {
         self.loopback_ip(1, node)
     }
 
-    /// Where its program listens.
+    /// Returns the address on which a node's program listens.
     pub(super) fn listen_ip(&self, node: NodeId) -> Ipv4Addr {
         self.loopback_ip(2, node)
     }
@@ -58,14 +61,14 @@ impl Addresses {
         Ipv4Addr::new(127, self.run_id, subnet, number)
     }
 
-    /// The text with the addresses that its nodes really have.
+    /// Replaces the configured node addresses in `text` with their loopback addresses.
     pub(super) fn substitute(&self, text: &str) -> String {
         let is_address_char = |c: char| c.is_ascii_digit() || c == '.';
         let mut result = String::with_capacity(text.len());
         let mut rest = text;
         while let Some(start) = rest.find(is_address_char) {
             let end = rest[start..].find(|c| !is_address_char(c)).map_or(rest.len(), |length| start + length);
-            // Dots may end a sentence.
+            // Trailing dots may be punctuation.
             let candidate = rest[start..end].trim_end_matches('.');
             let dots = &rest[start + candidate.len()..end];
             result.push_str(&rest[..start]);

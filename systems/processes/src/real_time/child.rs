@@ -1,4 +1,4 @@
-//! A program that runs in real time, with all that it starts.
+//! Runs a program and its descendants in real time.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Write};
@@ -14,11 +14,11 @@ use crate::{Engine, Program};
 /// The maximum number of chunks of standard output that wait in memory. After that the pipe fills up and the program waits.
 const MAX_QUEUED_CHUNKS: usize = 64;
 
-/// Ends the group of processes of a program when this process has ended without doing so: its standard input is closed then. A line says
-/// that there is nothing left to end.
+/// A shell script that kills the program's process group if this process exits without doing so. The script detects
+/// that exit when its standard input closes. A line of input means that the group has already been killed.
 const GUARD_SCRIPT: &str = "read done || kill -9 \"-$0\"";
 
-/// A program, and the group of its processes. All end with it.
+/// A running program and its process group. Dropping this value kills the whole group.
 #[derive(Debug)]
 pub(super) struct Child {
     process: process::Child,
@@ -29,7 +29,7 @@ pub(super) struct Child {
 }
 
 impl Child {
-    /// Starts a program in a folder. What it prints goes to the file `output`.
+    /// Starts a program in the directory `dir`. Its log output is appended to the file `output`.
     pub(super) fn start(program: &Program, dir: &Path, output: &Path) -> io::Result<Child> {
         let log = OpenOptions::new().create(true).append(true).open(output)?;
         let env_vars = program.environment.iter().map(|(name, value)| (name, Program::resolve_node_dir(value, dir)));
@@ -75,12 +75,12 @@ impl Child {
         log.or_else(|| self.input.as_ref().is_some_and(Input::exceeds_limit).then(input_limit_message))
     }
 
-    /// The number of its first process, which is also that of their group.
+    /// Returns the PID of the program's first process, which is also the ID of its process group.
     pub(super) fn pid(&self) -> u32 {
         self.process.id()
     }
 
-    /// What it wrote to its standard output since the last time.
+    /// Returns the chunks of standard output that have arrived since the last call.
     pub(super) fn take_stdout(&self) -> impl Iterator<Item = Vec<u8>> {
         self.stdout_chunks.iter().flat_map(Receiver::try_iter).take(MAX_QUEUED_CHUNKS + 1)
     }
@@ -91,12 +91,13 @@ impl Child {
         }
     }
 
-    /// Its exit status, or minus the signal that ended it; `None` while it runs.
+    /// Returns the exit code or the negated number of the terminating signal. Returns `None` while the program is
+    /// running.
     pub(super) fn status(&mut self) -> io::Result<Option<i32>> {
         Ok(self.process.try_wait()?.map(group::exit_code))
     }
 
-    /// Signals all of its processes.
+    /// Sends a signal to the program's whole process group.
     pub(super) fn signal(&self, signal: Signal) {
         group::send(self.process.id(), signal);
     }
@@ -109,7 +110,7 @@ impl Drop for Child {
         self.signal(Signal::Kill);
         let _ = self.process.wait();
         let write_result = self.guard.stdin.take().map(|mut stdin: ChildStdin| stdin.write_all(b"\n"));
-        // A guard that can't be told has ended, or would signal a group that is gone.
+        // If the write fails, the guard has either exited or would signal a group that no longer exists.
         if !matches!(write_result, Some(Ok(()))) {
             let _ = self.guard.kill();
         }
@@ -117,7 +118,7 @@ impl Drop for Child {
     }
 }
 
-/// Reads until the program has closed its output, or nobody wants more.
+/// Forwards chunks of output until the program closes the pipe or the receiver is dropped.
 fn forward_output(output: &mut impl Read, sender: &SyncSender<Vec<u8>>) {
     let mut bytes = vec![0; 64 << 10];
     while let Ok(count @ 1..) = output.read(&mut bytes) {
@@ -135,7 +136,7 @@ mod tests {
 
     use super::*;
 
-    /// A program that starts another one and waits for it.
+    /// Starts a shell that spawns a child and waits for it.
     fn start_shell_with_child(dir: &Path) -> Child {
         let program = Program::new("/bin/sh").args(["-c", "sleep 1000 & echo started; wait"]).piped_stdio();
         let child = Child::start(&program, dir, &dir.join("output")).expect("the shell starts");
@@ -145,7 +146,7 @@ mod tests {
         child
     }
 
-    /// All who could write to its output are gone.
+    /// Returns whether all processes that could write to the program's output have exited.
     fn is_output_closed(stdout_chunks: &Receiver<Vec<u8>>) -> bool {
         stdout_chunks.recv_timeout(Duration::from_secs(20)) == Err(RecvTimeoutError::Disconnected)
     }
@@ -159,7 +160,7 @@ mod tests {
         assert!(is_output_closed(&stdout_chunks));
 
         let mut child = start_shell_with_child(dir.path());
-        // As the end of this process does.
+        // Closing the guard's standard input simulates the exit of this process.
         drop(child.guard.stdin.take());
         assert!(is_output_closed(&child.stdout_chunks.take().expect("standard I/O is connected")));
     }

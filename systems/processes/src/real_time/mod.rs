@@ -1,15 +1,15 @@
-//! A cluster in real time, for machines where programs can't be traced. Its programs are children of this process, and every connection
-//! between two of them is carried by whoever hosts the network, as under virtual time. Nothing of a run can be repeated.
+//! Runs a cluster in real time, for hosts that cannot trace programs. The programs are children of this process. As
+//! under virtual time, the caller's network carries every connection between two programs. Runs are not deterministic.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | `addresses` | the loopback addresses by which the programs know one another |
-//! | `owner` | which program opened a connection |
-//! | `streams` | limits on a program's input and log |
-//! | `wires` | the connections |
-//! | `child`, `group` | a running program and its process group |
+//! | `addresses` | Assigns the loopback addresses through which programs reach each other. |
+//! | `owner` | Finds the program that opened a connection. |
+//! | `streams` | Limits a program's input and log. |
+//! | `wires` | Relays data over the connections. |
+//! | `child`, `group` | Manage a running program and its process group. |
 //!
-//! What needs the engine is missing: clocks that are turned, disks with troubles, and a power loss that takes what was not synced.
+//! Faults that need the engine are unavailable: clock skew, disk faults, and power loss that discards unsynced data.
 
 mod addresses;
 mod child;
@@ -32,22 +32,22 @@ use child::Child;
 use group::Signal;
 use wires::Connections;
 
-/// How often it looks what the programs did.
+/// The interval at which the programs are polled for activity.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
-/// A cluster whose time is that of this machine. Its methods are those of [`Engine`](crate::Engine).
+/// A cluster that runs on the host's clock. Its methods mirror the methods of [`Engine`](crate::Engine).
 #[derive(Debug)]
 pub struct RealTime {
     dir: PathBuf,
     addresses: Addresses,
-    /// Those on which nodes may reach one another.
+    /// The ports on which nodes can reach each other.
     ports: BTreeSet<u16>,
     nodes: Vec<Node>,
     proxies: Vec<Proxy>,
     wires: Connections,
-    /// What happened since the last [`RealTime::run`], but for what the programs did by themselves.
+    /// Events for the next [`RealTime::run`] that did not originate from the programs.
     pending_events: Vec<Event>,
-    /// When the time was 0.
+    /// The host time that corresponds to cluster time zero.
     start_time: Option<Instant>,
     now: Duration,
 }
@@ -59,18 +59,18 @@ struct Node {
     child: Option<Child>,
 }
 
-/// Where others find a node's program.
+/// A listener that accepts connections on behalf of a node's program.
 #[derive(Debug)]
 struct Proxy {
     listener: TcpListener,
-    /// Here.
+    /// The loopback address of the listener.
     listen_address: SocketAddrV4,
-    /// As the cluster knows it.
+    /// The destination as a cluster address.
     cluster_address: SocketAddrV4,
 }
 
 impl RealTime {
-    /// A cluster without nodes whose files are below `dir`, and whose nodes reach one another on these ports.
+    /// Creates an empty cluster that keeps its files under `dir`. Nodes can reach each other on the given ports.
     ///
     /// Returns [`Error::WrongSystem`] unless [`Platform::supports_real_time`] is true.
     pub fn new(dir: &Path, ports: BTreeSet<u16>) -> Result<RealTime, Error> {
@@ -95,7 +95,7 @@ impl RealTime {
         })
     }
 
-    /// Adds a machine, on which nothing runs yet. Its files are in the folder of its name.
+    /// Adds an idle node. Its directory is named after the machine.
     pub fn add_node(&mut self, machine: Machine) -> Result<NodeId, Error> {
         let dir = self.dir.join(&machine.name);
         fs::create_dir_all(&dir).map_err(Error::system("creating a node's directory"))?;
@@ -106,7 +106,7 @@ impl RealTime {
             let (listen_address, cluster_address) =
                 (SocketAddrV4::new(listen_address, port), SocketAddrV4::new(cluster_address, port));
             let listener = match TcpListener::bind(listen_address) {
-                // The program that wants to listen there will say it.
+                // If the program needs this privileged port, it reports the error itself.
                 Err(error) if error.kind() == ErrorKind::PermissionDenied => continue,
                 bind_result => bind_result.map_err(Error::system("opening a node's proxy port"))?,
             };
@@ -117,7 +117,7 @@ impl RealTime {
         Ok(node)
     }
 
-    /// A text for programs, with the addresses that the nodes really have here.
+    /// Replaces the configured node addresses in `text` with the loopback addresses that the nodes actually use.
     pub fn real_addresses(&self, text: &str) -> String {
         self.addresses.substitute(text)
     }
@@ -128,12 +128,13 @@ impl RealTime {
         let child = Child::start(&program, &self.nodes[node.0].dir, &self.output(node));
         let child = child.map_err(|error| Error::NotStarted { program: program.path.display().to_string(), error })?;
         self.nodes[node.0].child = Some(child);
-        // Nobody sees where it listens: who connects finds out.
+        // The program's listening ports cannot be observed, so report all ports. A connection attempt reveals whether a
+        // port is open.
         self.pending_events.extend(self.ports.iter().map(|&port| Event::Listens { node, port }));
         Ok(())
     }
 
-    /// What the programs did since the last time.
+    /// Polls the programs, and returns their events since the last call.
     pub fn run(&mut self) -> Result<Vec<Event>, Error> {
         let mut events = std::mem::take(&mut self.pending_events);
         let leaders: Vec<u32> = self.nodes.iter().map(|node| node.child.as_ref().map_or(0, Child::pid)).collect();
@@ -141,7 +142,7 @@ impl RealTime {
             while let Ok((stream, SocketAddr::V4(from))) = listener.accept() {
                 let owner = owner::find_owner(from, *index, &leaders);
                 let owner = owner.and_then(|owner| leaders.iter().position(|leader| *leader == owner));
-                // Whoever it was has gone, or is not of this cluster.
+                // The process that connected has exited or does not belong to this cluster.
                 let Some(node) = owner.map(NodeId) else { continue };
                 let from = SocketAddrV4::new(self.nodes[node.0].machine.address, from.port());
                 let end =
@@ -167,47 +168,49 @@ impl RealTime {
         Ok(events)
     }
 
-    /// The time since the cluster began.
+    /// Returns the time since the cluster started.
     pub fn now(&self) -> Duration {
         self.now
     }
 
-    /// When it is to be asked again what the programs did.
+    /// Returns the time at which [`RealTime::run`] should be called next.
     pub fn next_timer(&self) -> Option<Duration> {
         Some(self.now + POLL_INTERVAL)
     }
 
-    /// Waits until that time.
+    /// Sleeps until the cluster's time reaches `time`.
     pub fn advance_to(&mut self, time: Duration) {
         let start_time = *self.start_time.get_or_insert_with(Instant::now);
         std::thread::sleep((start_time + time).saturating_duration_since(Instant::now()));
         self.now = self.now.max(time);
     }
 
-    /// The folder in which a node's programs start.
+    /// Returns the working directory in which a node's programs start.
     pub fn node_dir(&self, node: NodeId) -> &Path {
         &self.nodes[node.0].dir
     }
 
-    /// The file to which a node's programs write their output and their errors. It stands beside their folder, where they have their own.
+    /// Returns the file that receives a node's standard output and standard error. The file is next to the node's
+    /// directory, so it cannot collide with the programs' own files.
     pub fn output(&self, node: NodeId) -> PathBuf {
         self.nodes[node.0].dir.with_extension("log")
     }
 
-    /// The connection that a program opened stands.
+    /// Completes a program's outgoing connection.
     pub fn connected(&mut self, end: End) -> Result<(), Error> {
         self.wires.open(end);
         Ok(())
     }
 
-    /// It does not come about.
+    /// Fails a program's outgoing connection by resetting it.
     pub fn refuse(&mut self, end: End, _reason: Refusal) {
         self.wires.reset(end);
     }
 
     /// Opens a connection to a program on this port.
     pub fn dial(&mut self, node: NodeId, port: u16, from: SocketAddrV4) -> Result<End, Refusal> {
-        // A program sees a peer come from where it would look for it.
+        // Connect from the peer's proxy address, so that the program sees the same address that it uses to reach that
+        // peer.
         let peer = self.nodes.iter().position(|node| node.machine.address == *from.ip());
         let source = peer.map_or(Ipv4Addr::LOCALHOST, |peer| self.addresses.proxy_ip(NodeId(peer)));
         let to = SocketAddrV4::new(self.addresses.listen_ip(node), port);
@@ -217,52 +220,53 @@ impl RealTime {
         Ok(end)
     }
 
-    /// Bytes for a program.
+    /// Delivers bytes to a program.
     pub fn deliver(&mut self, end: End, bytes: &[u8]) {
         self.wires.deliver(end, bytes);
     }
 
-    /// No more bytes will come.
+    /// Signals to a program that its peer has finished sending.
     pub fn finish(&mut self, end: End) {
         self.wires.finish(end);
     }
 
-    /// The connection is gone.
+    /// Resets a connection.
     pub fn reset(&mut self, end: End) -> Result<(), Error> {
         self.wires.reset(end);
         Ok(())
     }
 
-    /// The network has taken so many of the bytes that a program sent: it may send more.
+    /// Acknowledges that the network has consumed this many bytes from a program, which lets the program send more.
     pub fn acknowledge_sent(&mut self, end: End, bytes: usize) {
         self.wires.acknowledge_sent(end, bytes);
     }
 
-    /// How much a program has yet to read.
+    /// Returns the number of delivered bytes that have not been written to the program's socket yet.
     pub fn unread_bytes(&self, end: End) -> usize {
         self.wires.unread_bytes(end)
     }
 
-    /// See [`Engine::take_ran`](crate::Engine::take_ran): nobody watches what a program does here, so it may always have done something.
+    /// Always returns `true`, because real-time mode cannot observe whether a program has run. See
+    /// [`Engine::take_ran`](crate::Engine::take_ran).
     pub fn take_ran(&mut self, _node: NodeId) -> bool {
         true
     }
 
-    /// Adds to the standard input of a program that [talks](Program::talks).
+    /// Writes to the standard input of a program with [piped standard I/O](Program::talks).
     pub fn write_input(&mut self, node: NodeId, bytes: &[u8]) {
         if let Some(child) = &mut self.nodes[node.0].child {
             child.write_input(bytes);
         }
     }
 
-    /// Kills the program of a node, with all that it started.
+    /// Kills a node's program and its whole process group.
     pub fn kill(&mut self, node: NodeId) -> Result<(), Error> {
         self.nodes[node.0].child = None;
         self.wires.remove_node(node);
         Ok(())
     }
 
-    /// Removes all files of a node. Says how many bytes they had.
+    /// Deletes all files of a node, and returns their total size in bytes.
     pub fn replace_disk(&mut self, node: NodeId) -> Result<u64, Error> {
         let dir = &self.nodes[node.0].dir;
         let bytes = dir_size(dir);
@@ -271,12 +275,12 @@ impl RealTime {
         Ok(bytes)
     }
 
-    /// Lets the program of a node stand still.
+    /// Pauses a node's program.
     pub fn pause(&mut self, node: NodeId) {
         self.signal(node, Signal::Stop);
     }
 
-    /// Lets it go on.
+    /// Resumes a paused program.
     pub fn resume(&mut self, node: NodeId) {
         self.signal(node, Signal::Continue);
     }
@@ -288,7 +292,7 @@ impl RealTime {
     }
 }
 
-/// How many bytes the files below a folder have; what can't be looked at has none.
+/// Returns the total size in bytes of the files under a directory. Unreadable entries count as zero.
 fn dir_size(dir: &Path) -> u64 {
     let entries = fs::read_dir(dir).into_iter().flatten().flatten();
     entries

@@ -1,10 +1,11 @@
-//! Whose connection is it? All programs are on one machine, so that an address does not tell.
+//! Finds the program that owns a connection. All programs run on one machine, so the source address does not identify
+//! the program.
 
 use std::fs;
 use std::net::SocketAddrV4;
 use std::process::Command;
 
-/// Which of these processes, or of the groups that they lead, has a socket that connects from one address to another.
+/// Returns the process group leader in `leaders` whose group owns the socket that connects `from` to `to`.
 pub(super) fn find_owner(from: SocketAddrV4, to: SocketAddrV4, leaders: &[u32]) -> Option<u32> {
     match fs::read_to_string("/proc/net/tcp") {
         Ok(sockets) => find_owner_in_proc(&find_socket_link(&sockets, from, to)?, leaders),
@@ -12,7 +13,7 @@ pub(super) fn find_owner(from: SocketAddrV4, to: SocketAddrV4, leaders: &[u32]) 
     }
 }
 
-/// The number of a socket among all sockets of the machine, as Linux tells them.
+/// Looks up a socket in the contents of `/proc/net/tcp`, and returns its descriptor link target, `socket:[inode]`.
 fn find_socket_link(sockets: &str, from: SocketAddrV4, to: SocketAddrV4) -> Option<String> {
     let format_address = |address: SocketAddrV4| {
         let ip = u32::from_ne_bytes(address.ip().octets());
@@ -21,7 +22,7 @@ fn find_socket_link(sockets: &str, from: SocketAddrV4, to: SocketAddrV4) -> Opti
     let (from, to) = (format_address(from), format_address(to));
     let is_match = |fields: &Vec<&str>| fields.get(1..3) == Some(&[&from, &to]);
     let row = sockets.lines().map(|line| line.split_whitespace().collect::<Vec<_>>()).find(is_match)?;
-    // 0 is a socket that its process has closed.
+    // The inode is 0 if the process has closed the socket.
     row.get(9).filter(|inode| **inode != "0").map(|inode| format!("socket:[{inode}]"))
 }
 
@@ -30,7 +31,7 @@ fn find_owner_in_proc(socket: &str, leaders: &[u32]) -> Option<u32> {
         let files = fs::read_dir(format!("/proc/{process}/fd")).into_iter().flatten().flatten();
         files.filter_map(|file| fs::read_link(file.path()).ok()).any(|target| target.as_os_str() == socket)
     };
-    // Most programs are one process.
+    // Check the leaders first, because most programs have a single process.
     leaders.iter().copied().find(has_socket).or_else(|| {
         let processes =
             fs::read_dir("/proc").ok()?.flatten().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
@@ -42,13 +43,14 @@ fn find_owner_in_proc(socket: &str, leaders: &[u32]) -> Option<u32> {
     })
 }
 
-/// The group of a process, by the fifth field of its state; the second is a name in parentheses.
+/// Returns the process group ID, which is the fifth field of `/proc/PID/stat`. The second field is a name in
+/// parentheses that may contain spaces.
 fn process_group_id(process: u32) -> Option<u32> {
     let stat = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
     stat.rsplit_once(')')?.1.split_whitespace().nth(2)?.parse().ok()
 }
 
-/// The same where there is no `/proc`, as on macOS.
+/// Finds the owner with `lsof`, on systems without `/proc` such as macOS.
 fn find_owner_with_lsof(from: SocketAddrV4, leaders: &[u32]) -> Option<u32> {
     let socket = format!("-iTCP@{}:{}", from.ip(), from.port());
     let output = Command::new("lsof").args(["-nP", "-Fg", "-g", &socket]).output().ok()?;
@@ -63,7 +65,7 @@ mod tests {
 
     use super::*;
 
-    /// The address that a test has made.
+    /// Unwraps the IPv4 address of a test socket.
     fn expect_v4(address: std::io::Result<SocketAddr>) -> SocketAddrV4 {
         match address.expect("the socket has a local address") {
             SocketAddr::V4(address) => address,

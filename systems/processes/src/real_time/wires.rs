@@ -1,4 +1,4 @@
-//! Connections between programs and whoever carries their bytes: real sockets, polled.
+//! Relays data between programs and the caller's network by polling real sockets.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, ErrorKind, Read, Write};
@@ -9,13 +9,13 @@ use socket2::{Domain, SockRef, Socket, Type};
 
 use crate::{End, Event, NodeId};
 
-/// The most that is read from a socket at a time.
+/// The maximum number of bytes in one read from a socket.
 const READ_BUFFER_BYTES: usize = 64 << 10;
 
-/// A program whose bytes the network has yet to take may send no more than these.
+/// The maximum number of bytes that a program may send before the network consumes them.
 const WINDOW_BYTES: usize = 1 << 20;
 
-/// A program that does not take a connection within this time has a full queue.
+/// The timeout for connecting to a program. If it expires, the program's accept queue is assumed to be full.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// All connections of a cluster.
@@ -25,21 +25,22 @@ pub(super) struct Connections {
     last_id: u64,
 }
 
+/// A socket that connects one program to the relay.
 #[derive(Debug)]
 struct Connection {
     node: NodeId,
     stream: TcpStream,
-    /// The address that opened the connection. The two wires of a connection between programs share it.
+    /// The address that opened the connection. Both halves of a connection between two programs have the same value.
     initiator: SocketAddrV4,
-    /// Whether both ends stand: before that nothing is read.
+    /// Whether the connection is established end to end. No data is read until then.
     is_open: bool,
-    /// What the program has yet to take.
+    /// The data that has not been written to the program yet.
     write_buffer: VecDeque<u8>,
-    /// Nothing will follow that.
+    /// Whether to shut down the write half once `write_buffer` is empty.
     shutdown_pending: bool,
-    /// The program will send no more.
+    /// Whether the program has finished sending.
     has_finished: bool,
-    /// What it sent and the network has yet to take.
+    /// The number of bytes that the program has sent and that the network has not consumed yet.
     unacknowledged_bytes: usize,
 }
 
@@ -92,7 +93,7 @@ impl Connections {
     }
 
     fn update(&mut self, end: End, change: impl FnOnce(&mut Connection)) {
-        // One that has ended meanwhile needs nothing.
+        // The connection may already have been closed.
         if let Some(connection) = self.by_end.get_mut(&end) {
             change(connection);
         }
@@ -102,20 +103,20 @@ impl Connections {
         self.by_end.get(&end).map_or(0, |connection| connection.write_buffer.len())
     }
 
-    /// Breaks a connection, so that its program sees it.
+    /// Resets a connection, so that its program sees an error.
     pub(super) fn reset(&mut self, end: End) {
         if let Some(connection) = self.by_end.remove(&end) {
-            // Without it the program is told that all is well.
+            // A zero linger time makes the close send a reset. Otherwise, the program would see a normal end of stream.
             let _ = SockRef::from(&connection.stream).set_linger(Some(Duration::ZERO));
         }
     }
 
-    /// The program of this node is gone, and its connections with it.
+    /// Drops all connections of a node whose program has exited.
     pub(super) fn remove_node(&mut self, node: NodeId) {
         self.by_end.retain(|_, connection| connection.node != node);
     }
 
-    /// Moves bytes, and says what the programs sent.
+    /// Transfers pending data on all connections, and appends the resulting events to `events`.
     pub(super) fn poll(&mut self, events: &mut Vec<Event>) {
         // Nothing is read from a program while its peer is a full window behind, so that the sender waits as it does with TCP.
         let backlogged = self.by_end.iter().filter(|(_, connection)| connection.write_buffer.len() >= WINDOW_BYTES);

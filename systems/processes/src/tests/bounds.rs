@@ -1,4 +1,4 @@
-//! What passes a bound is ended and named, and nothing survives its run.
+//! Tests that a program that exceeds a limit is killed and named in the error, and that no process outlives its run.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use super::find_program;
 use crate::{Bounds, Engine, Error, Machine, Network, Program};
 
-/// How a run of this script ends that has narrow bounds.
+/// Runs a script with tight limits, and returns the error that ends the run.
 fn run_until_error(script: &str, silence: Duration) -> String {
     let python = find_program("python3");
     let dir = tempfile::tempdir().unwrap();
@@ -27,7 +27,8 @@ fn run_until_error(script: &str, silence: Duration) -> String {
     error.to_string()
 }
 
-/// Whoever inherits a killed process may not have buried it yet.
+/// Returns whether a process is a zombie or is gone. The process that inherits a killed process may not have reaped it
+/// yet.
 fn has_exited(pid: i32) -> bool {
     std::fs::read_to_string(format!("/proc/{pid}/stat")).map_or(true, |state| state.contains(") Z"))
 }
@@ -116,7 +117,7 @@ fn no_program_survives_an_engine_that_is_killed() {
     const DIR_ENV_VAR: &str = "NETSPLIT_KILLED_ENGINE";
     let python = find_program("python3");
     if let Some(dir) = std::env::var_os(DIR_ENV_VAR) {
-        // the engine that is killed, in a process of its own
+        // This branch runs in a child process, and hosts the engine that the test kills.
         let mut engine = Engine::new(1, Path::new(&dir), Bounds::default()).unwrap();
         let node = engine.add_node(Machine { name: "n1".into(), address: [10, 0, 0, 1].into() }).unwrap();
         let script = "import os, time; os.fork(); time.sleep(1000)";

@@ -1,4 +1,5 @@
-//! A machine that others use too: what the engine does to look at a silent program comes late then, and must not change a run.
+//! Tests behavior on a busy host, where the watchdog's interruptions arrive late. Those interruptions must not change a
+//! run.
 
 use std::path::Path;
 use std::time::Duration;
@@ -8,7 +9,7 @@ use super::{find_program, run_to_exit, single_node_engine};
 use crate::engine::stop_thread;
 use crate::{Bounds, Event, Program};
 
-/// It makes more calls than a turn has, and many of the kind that a signal interrupts.
+/// A script that makes more system calls than fit into one turn, including many calls that a signal can interrupt.
 const THREADED_SCRIPT: &str = "
 import os, threading, time
 seen = []
@@ -51,7 +52,8 @@ print(ctypes.CDLL(None).epoll_wait(poll.fileno(), ctypes.create_string_buffer(12
     let (dir, mut engine, node) = single_node_engine(1);
     engine.start(node, &Program::new(python).args(["-u", "-c", script])).unwrap();
     assert_eq!(engine.run().unwrap(), []);
-    // The signal is there, and the thread waits, when another signal makes the engine look who takes it.
+    // Simulate a `SIGSTOP` that is pending for a blocked thread when another signal makes the engine search for a
+    // recipient.
     engine.tasks.threads.values().for_each(|thread| stop_thread(thread.tid));
     for process in engine.tasks.processes.keys().copied().collect::<Vec<_>>() {
         engine.signals.mark(process);

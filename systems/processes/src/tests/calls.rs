@@ -1,9 +1,10 @@
-//! Calls and instructions that Python has no name for, by way of the C library.
+//! Tests system calls and instructions that Python does not wrap, by calling them through the C library.
 
 use super::{find_program, run_python, single_node_engine};
 use crate::{Event, Machine, Program};
 
-/// What the script prints after `libc` is there; the same in two runs.
+/// Runs a script with `libc` loaded, and asserts that two runs print the same output. The output must also equal
+/// `expected`, unless `expected` is empty.
 fn assert_prints(script: &str, expected: &str) {
     let script =
         format!("import ctypes, mmap, os, select, signal, struct, threading, time\nlibc = ctypes.CDLL(None)\n{script}");
@@ -145,7 +146,8 @@ fn programs_do_not_inherit_the_callers_descriptors() {
 #[test]
 fn shared_memory_keys_are_private_to_each_node_and_cluster() {
     let python = find_program("python3");
-    // PostgreSQL takes the inode of its folder, which is the same in every run: IPC_CREAT, IPC_EXCL, for its user alone.
+    // PostgreSQL uses the inode of its directory as the key, which is the same in every run. The flags are
+    // `IPC_CREAT | IPC_EXCL | 0600`.
     let script = "import ctypes, time; print(ctypes.CDLL(None).shmget(7, 100, 0o3600), flush=True); time.sleep(9)";
     let program = Program::new(python).args(["-c", script]).piped_stdio();
     let clusters = [single_node_engine(1), single_node_engine(2)].map(|(dir, mut engine, first)| {

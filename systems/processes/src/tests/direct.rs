@@ -1,11 +1,12 @@
-//! Calls without a stop: programs and runs are the same with and without them.
+//! Tests direct system calls, which bypass the `ptrace` stop. Programs must behave identically with and without direct
+//! calls.
 
 use std::time::{Duration, Instant};
 
 use super::{find_program, single_node_engine};
 use crate::{Event, Program};
 
-/// What a program printed, when it ended, the run's digest, and how often it stopped for `read`.
+/// Runs a program, and returns its output, its exit time, the run's digest and the number of traced `read` calls.
 fn run_program(program: &Program, trace_all_calls: bool) -> (String, Duration, u64, u64) {
     let (_dir, mut engine, node) = single_node_engine(1);
     engine.direct_calls_disabled = trace_all_calls;
@@ -30,7 +31,8 @@ fn run_program(program: &Program, trace_all_calls: bool) -> (String, Duration, u
     }
 }
 
-/// Runs a script both ways.
+/// Runs a script with and without direct calls. Asserts that the results match and that direct calls avoid most `read`
+/// stops.
 #[track_caller]
 fn assert_same_with_direct_calls(script: &str) {
     let python = find_program("python3");
@@ -62,7 +64,7 @@ print(''.join(seen))",
 
 #[test]
 fn handles_reused_descriptor_numbers() {
-    // A pipe that nobody writes to would hold its reader in the kernel if it were taken for the file.
+    // If the engine mistook the empty pipe for the closed file, the reader would block in the kernel.
     assert_same_with_direct_calls(
         "
 import os, threading

@@ -1,4 +1,4 @@
-//! What programs see of links that are cut, and of machines whose programs or power are gone.
+//! Tests how programs observe network partitions, crashed peers and peers that have lost power.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use crate::{Bounds, Engine, Network, NodeId, Program};
 
 const HOSTS: [Ipv4Addr; 2] = [Ipv4Addr::new(10, 0, 0, 1), Ipv4Addr::new(10, 0, 0, 2)];
 
-/// What happens to the first of the two machines.
+/// A fault to inject into the first of the two machines.
 type Fault = fn(&mut Engine, NodeId);
 
 fn lose_power(engine: &mut Engine, node: NodeId) {
@@ -19,8 +19,11 @@ fn kill(engine: &mut Engine, node: NodeId) {
     engine.kill(node).unwrap();
 }
 
-/// What the second of two machines, `a` and `b`, prints while the link is cut from the first second to the second one, and what befalls
-/// `a` then; the same in two runs. Each second of a script is one of the cluster's.
+/// Runs one script on each of the machines `a` and `b`, and returns the output of `b`. Asserts that two runs are
+/// identical.
+///
+/// The link is partitioned from second `cut[0]` to second `cut[1]`. `fault` is injected into `a` at the given second.
+/// The scripts measure time on the cluster's clock.
 fn run_and_read_log_of_b(scripts: [&str; 2], partition_secs: [u64; 2], fault: Option<(u64, Fault)>) -> String {
     let python = find_program("python3");
     let run = || {
@@ -61,7 +64,7 @@ const LISTENER_SCRIPT: &str = "
 server = socket.create_server(('0.0.0.0', 80))
 at(10000)";
 
-/// It answers all that it hears.
+/// A server that echoes all data that it receives.
 const ECHO_SCRIPT: &str = "
 peer, _ = socket.create_server(('0.0.0.0', 80)).accept()
 while text := peer.recv(1000): peer.sendall(text)

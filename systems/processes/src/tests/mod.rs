@@ -32,7 +32,7 @@ fn find_program(name: &str) -> PathBuf {
     program_path.unwrap_or_else(|| panic!("this test needs `{name}` in one of {dirs:?}; install it with `.ci/install`"))
 }
 
-/// An engine with one node.
+/// Creates an engine with one node in a temporary directory.
 fn single_node_engine(seed: u64) -> (TempDir, Engine, NodeId) {
     let dir = tempfile::tempdir().unwrap();
     let mut engine = Engine::new(seed, dir.path(), Bounds::default()).unwrap();
@@ -40,7 +40,8 @@ fn single_node_engine(seed: u64) -> (TempDir, Engine, NodeId) {
     (dir, engine, node)
 }
 
-/// What one program did until it ended: what it printed and logged, its status, and the time.
+/// The result of running one program to completion: its output, its log, its exit status, its exit time and the run's
+/// digest.
 #[derive(Debug, PartialEq)]
 struct ProgramOutcome {
     stdout: String,
@@ -50,7 +51,7 @@ struct ProgramOutcome {
     digest: u64,
 }
 
-/// Runs a program that needs no network to its end.
+/// Runs a program to completion on a single node without a network.
 fn run_to_exit(seed: u64, program: &Program) -> ProgramOutcome {
     let (_dir, mut engine, node) = single_node_engine(seed);
     engine.start(node, program).unwrap();
@@ -72,7 +73,8 @@ fn run_to_exit(seed: u64, program: &Program) -> ProgramOutcome {
     }
 }
 
-/// What a Python script prints in two runs of one seed, which must be equal.
+/// Runs a Python script twice with the same seed, and returns the result. Asserts that both runs succeed and are
+/// identical.
 fn run_python(script: &str) -> ProgramOutcome {
     let python = find_program("python3");
     let program = Program::new(python).args(["-c", script]).piped_stdio();

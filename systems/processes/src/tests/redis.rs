@@ -1,4 +1,4 @@
-//! Real Redis servers.
+//! Tests that run real Redis servers.
 
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
@@ -9,8 +9,8 @@ use crate::{Bounds, Engine, Network, NetworkEvent, NodeId, Program};
 const SERVER: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
 const CLIENT: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 1);
 
-/// Adds numbers to a set on one server for five seconds, does `fault`, starts the server again, and says how many acknowledged writes
-/// are missing.
+/// Adds numbers to a set on one server for about five seconds, injects `fault`, and restarts the server. Returns the
+/// number of acknowledged writes that are missing.
 fn count_lost_writes(appendfsync: &str, fault: impl Fn(&mut Engine, NodeId)) -> usize {
     let redis = find_program("redis-server");
     let run = || {
@@ -83,7 +83,7 @@ fn a_failover_deterministically_loses_acknowledged_writes() {
     let runs = [1, 1, 2].map(|seed| {
         let dir = tempfile::tempdir().unwrap();
         let outcome = failover::run(seed, dir.path(), Duration::from_secs(7)).unwrap();
-        // Redis tells how much memory it has, which depends a little on where that is.
+        // Redis reports its memory usage, which depends slightly on memory addresses.
         if Engine::can_disable_aslr() { outcome } else { failover::Outcome { traffic: 0, ..outcome } }
     });
     assert!(runs[0].lost > 0 && runs[0].acknowledged > runs[0].lost, "{runs:?}");

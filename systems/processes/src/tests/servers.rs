@@ -1,4 +1,4 @@
-//! Other servers, with their own clients.
+//! Tests that run PostgreSQL and etcd with clients.
 
 use std::fs;
 use std::time::Duration;
@@ -6,7 +6,8 @@ use std::time::Duration;
 use super::find_program;
 use crate::{Bounds, Engine, Network, Program};
 
-/// What shell scripts log on nodes of these names, in so many seconds; the same in two runs.
+/// Runs each shell script on a node with the given name for `seconds`, and returns the logs. Asserts that two runs are
+/// identical.
 fn run_scripts(seconds: u64, scripts: &[(&str, String)]) -> Vec<String> {
     let run = || {
         let dir = tempfile::tempdir().unwrap();
@@ -17,7 +18,8 @@ fn run_scripts(seconds: u64, scripts: &[(&str, String)]) -> Vec<String> {
         }
         while network.next(Duration::from_secs(seconds)).unwrap().is_some() {}
         let logs = scripts.iter().map(|(name, _)| fs::read_to_string(dir.path().join(name).join("log")).unwrap());
-        // OpenSSL's random numbers depend on addresses, and PostgreSQL sends some.
+        // OpenSSL's random numbers depend on memory addresses, and PostgreSQL sends some of those numbers over the
+        // network.
         (logs.collect::<Vec<_>>(), Engine::can_disable_aslr().then(|| network.engine.digest()))
     };
     let first = run();

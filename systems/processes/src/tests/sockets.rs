@@ -1,11 +1,12 @@
-//! TCP between programs, by names and addresses of the cluster.
+//! Tests TCP connections between programs that use the cluster's host names and addresses.
 
 use std::time::Duration;
 
 use super::find_program;
 use crate::{Bounds, Engine, Network, NetworkEvent, Program};
 
-/// What the scripts print, one on each of the nodes `a`, `b` …, and all that happened; the same in two runs.
+/// Runs one script on each of the nodes `a`, `b` and so on. Returns the logs and all network events, and asserts that
+/// two runs are identical.
 fn run_scripts(scripts: &[&str]) -> (Vec<String>, Vec<NetworkEvent>) {
     let python = find_program("python3");
     let run = || {
@@ -169,7 +170,7 @@ except OSError as error: print(error, round(time.monotonic() - start))";
     assert_eq!(logs[0], "[Errno 11] Resource temporarily unavailable 3\n");
 }
 
-/// Not every machine that runs the tests has IPv6, so that it can't say what is right.
+/// This test hard-codes its expected output instead of comparing with the host, because not every test host has IPv6.
 #[test]
 fn an_ipv6_listener_accepts_ipv4_unless_v6only_is_set() {
     let script = "

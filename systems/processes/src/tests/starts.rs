@@ -1,4 +1,4 @@
-//! Starting programs is independent of the calling process's other threads and descriptors.
+//! Tests that starting a program does not depend on the calling process's other threads and descriptors.
 
 use std::fs::File;
 use std::os::fd::AsRawFd;
@@ -50,7 +50,7 @@ fn nodes_start_whichever_descriptors_the_caller_has_open() {
         assert!(output.status.success() && stdout.contains("1 passed"), "{stdout}");
         return;
     }
-    // The common default, which the engine must raise.
+    // A limit of 1024 is the common default, which the engine must raise.
     let (_, hard) = getrlimit(Resource::RLIMIT_NOFILE).unwrap();
     setrlimit(Resource::RLIMIT_NOFILE, 1024, hard).unwrap();
     // The script uses the clock, the node's directory and a pipe, so it needs all three reserved descriptors.

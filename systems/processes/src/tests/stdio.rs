@@ -1,4 +1,4 @@
-//! Programs that talk on their standard input and output, as Maelstrom's nodes do.
+//! Tests programs that communicate over standard input and output, as Maelstrom nodes do.
 
 use std::time::Duration;
 

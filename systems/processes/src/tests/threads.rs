@@ -1,9 +1,9 @@
-//! Threads, processes, signals and pipes: each of these made runs differ, or stand still, before it had its cure.
+//! Regression tests for threads, processes, signals and pipes. Each test covers a cause of nondeterminism or hangs.
 
 use super::{run_python, run_to_exit};
 use crate::Program;
 
-/// What the script prints, which is the same in two runs.
+/// Asserts that a script prints the expected output in two identical runs.
 fn assert_prints(script: &str, expected: &str) {
     let outcome = run_python(script);
     assert_eq!(outcome.stdout.trim(), expected);

@@ -1,4 +1,4 @@
-//! Clocks, sleep and random numbers.
+//! Tests clocks, sleep and random numbers.
 
 use std::time::{Duration, Instant};
 
@@ -35,7 +35,7 @@ fn memory_addresses_are_deterministic_without_aslr() {
     run_python("print(id(object()))");
 }
 
-/// What `cat FILE` prints on a node, alone.
+/// Runs `cat` on an idle node, and returns the contents of the file.
 fn read_on_node(engine: &mut Engine, node: NodeId, path: &str) -> String {
     engine.start(node, &Program::new("/bin/cat").args([path]).piped_stdio()).unwrap();
     let events = engine.run().unwrap();

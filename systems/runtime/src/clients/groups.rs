@@ -1,4 +1,4 @@
-//! The client of process groups.
+//! The HTTP client for process groups.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,17 +9,17 @@ use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::net::json;
 
-/// Lets `member` join a group at `node`.
+/// Adds `member` to `group` on `node`.
 pub async fn join(http: &mut Client, node: &Arc<str>, group: &str, member: &str) -> Result<bool, CallError> {
     json::call(http, node, Method::POST, &format!("/groups/{group}/{member}"), "").await
 }
 
-/// Lets `member` leave that joined at `node`; `false` if it is not there.
+/// Removes `member`, which joined on `node`, from `group`. Returns `false` if the member is not on that node.
 pub async fn leave(http: &mut Client, node: &Arc<str>, group: &str, member: &str) -> Result<bool, CallError> {
     json::call(http, node, Method::DELETE, &format!("/groups/{group}/{member}"), "").await
 }
 
-/// The members of a group that `node` knows of.
+/// Returns the members of `group` that `node` knows about.
 pub async fn members(http: &mut Client, node: &Arc<str>, group: &str) -> Result<BTreeSet<String>, CallError> {
     json::call(http, node, Method::GET, &format!("/groups/{group}"), "").await
 }

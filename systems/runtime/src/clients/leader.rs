@@ -1,4 +1,4 @@
-//! The client of the job.
+//! The HTTP client for the singleton job.
 
 use std::sync::Arc;
 
@@ -9,18 +9,18 @@ use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::net::json;
 
-/// What came of an act of the job.
+/// The result of running the job once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Act {
-    /// The token of the leader that acted.
+    /// The fencing token of the leader that ran the job.
     pub token: u64,
     /// Its name.
     pub by: Arc<str>,
-    /// The number that it gave out.
+    /// The allocated number.
     pub number: u64,
 }
 
-/// Has the job act once, through `node`.
+/// Sends a request to `node` to run the job once.
 pub async fn act(http: &mut Client, node: &Arc<str>) -> Result<Act, CallError> {
     json::call(http, node, Method::POST, "/act", "").await
 }

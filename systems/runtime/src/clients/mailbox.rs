@@ -1,4 +1,4 @@
-//! The client of mailboxes.
+//! The HTTP client for mailboxes.
 
 use std::sync::Arc;
 
@@ -11,21 +11,21 @@ use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::net::json;
 
-/// A message that arrived: who sent it, and what it says.
+/// A received message and its sender.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Letter {
-    /// The node that sent it.
+    /// The node that sent the message.
     pub from: Arc<str>,
-    /// What it says.
+    /// The message body.
     pub text: String,
 }
 
-/// Has `node` send a message to another.
+/// Requests that `node` send `text` to the node named `to`.
 pub async fn send(http: &mut Client, node: &Arc<str>, to: &str, text: &str) -> Result<bool, CallError> {
     json::call(http, node, Method::POST, &format!("/mail/{to}"), text.to_owned()).await
 }
 
-/// What has arrived at `node` since it was started, in order.
+/// Returns the messages that `node` has received since it last started, in arrival order.
 pub async fn list_received(http: &mut Client, node: &Arc<str>) -> Result<Vec<Letter>, CallError> {
     json::call(http, node, Method::GET, "/mail", "").await
 }

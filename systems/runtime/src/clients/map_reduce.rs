@@ -1,4 +1,4 @@
-//! The client of word counts.
+//! The HTTP client for word counts.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,15 +9,16 @@ use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::net::json;
 
-/// How often each word occurs.
+/// The number of occurrences of each word.
 pub type Counts = BTreeMap<String, u64>;
 
-/// Submits a job: the words of `text` are to be counted.
+/// Submits a job that counts the words in `text`.
 pub async fn submit(http: &mut Client, node: &Arc<str>, job: &str, text: &str) -> Result<bool, CallError> {
     json::call(http, node, Method::PUT, &format!("/jobs/{job}"), text.to_owned()).await
 }
 
-/// The counts of a job that is done; `None` if nobody submitted it, and an `Err` while it is worked on.
+/// Returns the word counts of a finished job, or `None` if the job was never submitted. Returns an error while the job
+/// is running.
 pub async fn result(http: &mut Client, node: &Arc<str>, job: &str) -> Result<Option<Counts>, CallError> {
     json::call(http, node, Method::GET, &format!("/jobs/{job}"), "").await
 }

@@ -1,4 +1,4 @@
-//! The client of ping-pong: typed calls over its HTTP interface, each answer an observation.
+//! A typed client for the ping-pong HTTP API.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,34 +10,35 @@ use crate::net::call::CallError;
 use crate::net::http;
 use crate::net::json;
 
-/// The interface of ping-pong, over an HTTP client.
+/// A client for the ping-pong API that wraps an HTTP client.
 #[derive(Debug)]
 pub struct PingClient<'c> {
     http: &'c mut http::Client,
 }
 
 impl<'c> PingClient<'c> {
-    /// Asks through `http`.
+    /// Creates a client that sends its requests through `http`.
     pub fn new(http: &'c mut http::Client) -> PingClient<'c> {
         PingClient { http }
     }
 
-    /// Lets the producer of `node` ping; returns its new count.
+    /// Makes the producer on `node` send a ping, and returns the producer's new count.
     pub async fn ping(&mut self, node: &Arc<str>) -> Result<u64, CallError> {
         self.send(node, Method::POST, "/ping").await
     }
 
-    /// The total of the consumer of `node`.
+    /// Returns the total of the consumer on `node`.
     pub async fn total(&mut self, node: &Arc<str>) -> Result<u64, CallError> {
         self.send(node, Method::GET, "/total").await
     }
 
-    /// The count of `producer` that the consumer of `node` has.
+    /// Returns the count that the consumer on `node` has recorded for `producer`.
     pub async fn count(&mut self, node: &Arc<str>, producer: &str) -> Result<u64, CallError> {
         self.send(node, Method::GET, &format!("/count/{producer}")).await
     }
 
-    /// The totals of all consumers, as `node` hears them; `None` for one that does not answer.
+    /// Returns the total of every consumer, as collected by `node`. The total is `None` for a consumer that did not
+    /// respond.
     pub async fn counts(&mut self, node: &Arc<str>) -> Result<BTreeMap<String, Option<u64>>, CallError> {
         self.send(node, Method::GET, "/counts").await
     }

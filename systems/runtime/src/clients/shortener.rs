@@ -1,4 +1,5 @@
-//! The link shortener's client: typed calls over its HTTP interface, each answer an observation.
+//! The link shortener's client. It wraps the HTTP API in typed calls and converts each response into an observed
+//! result.
 
 use std::sync::Arc;
 
@@ -14,77 +15,78 @@ use sha2::{Digest, Sha256};
 use crate::net::call::{CallError, body_text, classify_failure};
 use crate::net::http;
 
-/// On a PUT: the token of a lock. The link keeps the newest that it was written with, and refuses older ones.
+/// The header that carries a lock's fencing token on a PUT. A link remembers the newest token it was written with and
+/// rejects writes with older tokens.
 pub const FENCING_TOKEN: HeaderName = HeaderName::from_static("fencing-token");
 
-/// The code of a url: base64url, without padding, of the last 4 bytes of its SHA-256.
+/// Returns the short code for a URL: the last 4 bytes of its SHA-256 hash, encoded as base64url without padding.
 pub fn code(url: &str) -> String {
     let hash = Sha256::digest(url.as_bytes());
     URL_SAFE_NO_PAD.encode(&hash[hash.len() - 4..])
 }
 
-/// How a variant answers a request about a link: an observation.
+/// The definite result of a write to a link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WriteResult {
     /// It was done.
     Done,
     /// The link does not exist.
     Absent,
-    /// Refused, because the link has this target (`None`: because it does not exist).
+    /// The write was rejected. The value is the link's current target, or `None` if the link does not exist.
     Refused(Option<String>),
 }
 
-/// The answer to a request for a lock.
+/// The result of an attempt to acquire a lock.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Lock {
-    /// Granted, with this fencing token, higher than all before.
+    /// The lock was granted with this fencing token, which is higher than all earlier tokens.
     Granted(u64),
-    /// Somebody else holds it.
+    /// Another client holds the lock.
     Held,
 }
 
-/// The answer to a write that carries a fencing token.
+/// The result of a write that carries a fencing token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FencedWriteResult {
     /// It was done.
     Done,
     /// The link does not exist.
     Absent,
-    /// Refused, because a write with this newer token was there before.
+    /// The write was rejected because an earlier write used this newer token.
     Stale(u64),
 }
 
-/// The link shortener's interface, over an HTTP client.
+/// A typed client for the link shortener's HTTP API.
 #[derive(Debug)]
 pub struct LinkClient<'c> {
     http: &'c mut http::Client,
 }
 
 impl<'c> LinkClient<'c> {
-    /// Asks through `http`.
+    /// Creates a client that sends its requests through `http`.
     pub fn new(http: &'c mut http::Client) -> LinkClient<'c> {
         LinkClient { http }
     }
 
-    /// Creates a link under the code of its url.
+    /// Creates a link whose code is derived from `url`.
     pub async fn create(&mut self, node: &Arc<str>, url: &str) -> Result<WriteResult, CallError> {
         let response = self.send(node, Method::POST, "/", None, &[("url", url)]).await?;
         parse_write_response(&response, &CREATE_STATUSES)
     }
 
-    /// Creates a link under `alias`, if nobody has it.
+    /// Creates a link under `alias` if the alias is not taken.
     pub async fn claim(&mut self, node: &Arc<str>, alias: &str, url: &str) -> Result<WriteResult, CallError> {
         let response = self.send(node, Method::POST, "/", None, &[("url", url), ("alias", alias)]).await?;
         parse_write_response(&response, &CREATE_STATUSES)
     }
 
-    /// Re-targets a link.
+    /// Changes a link's target.
     pub async fn retarget(&mut self, node: &Arc<str>, code: &str, url: &str) -> Result<WriteResult, CallError> {
         let response = self.send(node, Method::PUT, &format!("/{code}"), None, &[("url", url)]).await?;
         parse_write_response(&response, &[StatusCode::OK, StatusCode::NOT_FOUND])
     }
 
-    /// Re-targets a link whose target is `old`.
+    /// Changes a link's target to `new` if the current target is `old`.
     pub async fn compare_and_set(
         &mut self,
         node: &Arc<str>,
@@ -103,12 +105,13 @@ impl<'c> LinkClient<'c> {
         parse_write_response(&response, &[StatusCode::NO_CONTENT, StatusCode::NOT_FOUND])
     }
 
-    /// The target of a link.
+    /// Follows a link and returns its target, or `None` if the link does not exist.
     pub async fn follow(&mut self, node: &Arc<str>, code: &str) -> Result<Option<String>, CallError> {
         Ok(self.targets(node, code).await?.into_iter().next())
     }
 
-    /// The target of a link, and then those that lost to it and were kept.
+    /// Follows a link and returns its target, followed by any siblings (concurrent targets that lost but were
+    /// retained).
     pub async fn targets(&mut self, node: &Arc<str>, code: &str) -> Result<Vec<String>, CallError> {
         let response = self.send(node, Method::GET, &format!("/{code}"), None, &[]).await?;
         match response.status() {
@@ -118,14 +121,14 @@ impl<'c> LinkClient<'c> {
         }
     }
 
-    /// How often a link was followed.
+    /// Returns the number of times that a link was followed.
     pub async fn redirects(&mut self, node: &Arc<str>, code: &str) -> Result<u64, CallError> {
         let response = self.send(node, Method::GET, &format!("/{code}/aggregates"), None, &[]).await?;
         let count = body_text(&response).strip_prefix("Redirects: ").and_then(|count| count.parse().ok());
         count.ok_or_else(|| classify_failure(&response))
     }
 
-    /// Takes a lock.
+    /// Tries to acquire a lock.
     pub async fn lock(&mut self, node: &Arc<str>, name: &str) -> Result<Lock, CallError> {
         let response = self.send(node, Method::POST, &format!("/locks/{name}"), None, &[]).await?;
         match (response.status(), body_text(&response).parse()) {
@@ -135,7 +138,7 @@ impl<'c> LinkClient<'c> {
         }
     }
 
-    /// Gives back a lock that was taken with this token.
+    /// Releases a lock that was acquired with `token`.
     pub async fn unlock(&mut self, node: &Arc<str>, name: &str, token: u64) -> Result<WriteResult, CallError> {
         let tag = quoted(&token.to_string());
         let response = self.send(node, Method::DELETE, &format!("/locks/{name}"), Some((IF_MATCH, tag)), &[]).await?;
@@ -145,7 +148,7 @@ impl<'c> LinkClient<'c> {
         )
     }
 
-    /// Re-targets a link with a lock's token.
+    /// Changes a link's target, using a lock's fencing token.
     pub async fn retarget_fenced(
         &mut self,
         node: &Arc<str>,
@@ -163,7 +166,8 @@ impl<'c> LinkClient<'c> {
         }
     }
 
-    /// Runs a JSON list of micro-operations as one; returns them with their results. An aborted transaction had no effect.
+    /// Runs a JSON list of micro-operations as one transaction, and returns the list with the results filled in. An
+    /// aborted transaction has no effect.
     pub async fn transact(&mut self, node: &Arc<str>, steps: String) -> Result<String, CallError> {
         let request = Request::builder().method(Method::POST).uri("/txn").header(HOST, node.as_ref());
         let request = request.header(CONTENT_TYPE, "application/json").body(Full::new(steps.into()));
@@ -200,10 +204,11 @@ impl<'c> LinkClient<'c> {
     }
 }
 
-/// How a link is created, or not.
+/// The expected statuses for a request that creates a link.
 const CREATE_STATUSES: [StatusCode; 2] = [StatusCode::CREATED, StatusCode::CONFLICT];
 
-/// What the answer to a write shows that is answered with one of `expected_statuses`.
+/// Converts the response to a write into its result. `expected_statuses` lists the statuses that are valid for the
+/// request.
 fn parse_write_response(
     response: &Response<Bytes>,
     expected_statuses: &[StatusCode],
@@ -222,8 +227,8 @@ fn parse_write_response(
     }
 }
 
-/// Where a redirect leads, and the siblings that it names. A browser goes by the header, a person by the text: if they differ, both
-/// are what was observed, and no link has that target.
+/// Returns a redirect's target, followed by its siblings. A browser uses the `Location` header, but a person reads the
+/// body. If the two differ, the returned target contains both, so it cannot match any real link.
 fn redirect_targets(response: &Response<Bytes>) -> Vec<String> {
     let text = |value: &HeaderValue| String::from_utf8_lossy(value.as_bytes()).into_owned();
     let (location, body) = (response.headers().get(LOCATION).map(text).unwrap_or_default(), body_text(response));
@@ -237,8 +242,8 @@ fn redirect_targets(response: &Response<Bytes>) -> Vec<String> {
 #[doc(hidden)]
 pub const UNEXPECTED_RESPONSE: &str = "the answer ";
 
-/// An answer that this request can't have is an observation, too, which nothing explains; what says that the server failed, or
-/// refused the request as it is, is none.
+/// Converts an unexpected response into an observed value that no correct execution can explain. A server error or a
+/// 422 (invalid request) is not an observation, and is returned as an error instead.
 fn describe_unexpected(response: &Response<Bytes>) -> Result<String, CallError> {
     let status = response.status();
     if status.is_server_error() || status == StatusCode::UNPROCESSABLE_ENTITY {

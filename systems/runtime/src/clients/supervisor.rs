@@ -1,4 +1,4 @@
-//! The client of supervised children.
+//! The HTTP client for the supervisor system.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,22 +11,22 @@ use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::net::json;
 
-/// Starts a child, through `node`; one that runs stays as it is.
+/// Starts a child by sending a request to `node`. A child that is already running is unaffected.
 pub async fn start(http: &mut Client, node: &Arc<str>, child: &str) -> Result<bool, CallError> {
     json::call(http, node, Method::PUT, &format!("/children/{child}"), "").await
 }
 
-/// Has a child do the job of this number, through `node`.
+/// Submits the job with this ID to a child by sending a request to `node`.
 pub async fn submit_job(http: &mut Client, node: &Arc<str>, child: &str, job: u64) -> Result<bool, CallError> {
     json::call(http, node, Method::POST, &format!("/children/{child}/jobs"), job.to_string()).await
 }
 
-/// The jobs that a child has done, as it says itself to `node`.
+/// Returns the jobs that a child has completed. `node` forwards the request to the child.
 pub async fn completed_jobs(http: &mut Client, node: &Arc<str>, child: &str) -> Result<BTreeSet<u64>, CallError> {
     json::call(http, node, Method::GET, &format!("/children/{child}/jobs"), "").await
 }
 
-/// The nodes that run a child, as far as `node` knows.
+/// Returns the nodes that run a child, according to `node`.
 pub async fn nodes(http: &mut Client, node: &Arc<str>, child: &str) -> Result<BTreeSet<String>, CallError> {
     json::call(http, node, Method::GET, &format!("/children/{child}/nodes"), "").await
 }

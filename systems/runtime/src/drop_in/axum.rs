@@ -1,4 +1,4 @@
-//! `axum`, served by a simulated node.
+//! A drop-in replacement for `axum` that serves requests on a simulated node.
 
 use std::future::{Future, IntoFuture};
 use std::io;
@@ -10,12 +10,12 @@ use super::spawn;
 use super::tokio::net::TcpListener;
 use crate::net::http::serve_on;
 
-/// Serves a router on the connections of a listener.
+/// Creates a server that handles the connections accepted by `listener` with `router`.
 pub fn serve(listener: TcpListener, router: Router) -> Serve {
     Serve { listener, router }
 }
 
-/// A server that was not started yet: await it.
+/// An HTTP server that starts when it is awaited.
 #[must_use = "the server does not start until it is awaited"]
 pub struct Serve {
     listener: TcpListener,
@@ -23,7 +23,7 @@ pub struct Serve {
 }
 
 impl Serve {
-    /// No signal reaches a simulated node: it ends by a crash.
+    /// Does nothing. A simulated node never receives signals and stops only by crashing.
     pub fn with_graceful_shutdown(self, _signal: impl Future<Output = ()>) -> Serve {
         self
     }

@@ -1,15 +1,15 @@
-//! Services that were written without netsplit, as they are: `tokio`, `axum` and `reqwest` under the same names, on the network and the
-//! disk of a simulated node.
+//! Drop-in replacements for `tokio`, `axum` and `reqwest` that use the network and disk of a simulated node. They let
+//! netsplit test a service that was not written for it.
 //!
-//! Each file of the service that names them begins with one line more:
+//! Add this import to each file of the service that uses those crates:
 //!
 //! ```ignore
 //! #[cfg(test)]
 //! use netsplit::drop_in::{axum, reqwest, tokio};
 //! ```
 //!
-//! What stands after it, such as `use tokio::net::TcpListener;`, means these then. A test of the same crate starts the service with
-//! [`within`], and has all faults, messages in reports, replay and shrinking:
+//! Later imports, such as `use tokio::net::TcpListener;`, then resolve to the replacements. A test in the same crate
+//! starts the service with [`within`]. The test supports all faults, message traces in reports, replay and shrinking:
 //!
 //! ```ignore
 //! const STORE: System = System {
@@ -19,14 +19,15 @@
 //! };
 //! ```
 //!
-//! | part | what is other than in the crate of that name |
+//! | Module | Replaced items |
 //! |---|---|
-//! | [`tokio`] | `spawn`, `task::JoinSet`, `net::TcpListener`, `net::TcpStream`, and files of `fs` that are read, replaced or appended to |
+//! | [`tokio`] | `spawn`, `task::JoinSet`, `net::TcpListener`, `net::TcpStream`, and reading, overwriting and appending to files with `fs` |
 //! | [`axum`] | `serve`, for a `Router` |
-//! | [`reqwest`] | all of it: requests over plain HTTP, with JSON |
+//! | [`reqwest`] | The whole crate. Only plain HTTP requests are supported, including JSON bodies. |
 //!
-//! Hosts are called `n1`, `n2`, …, in addresses, too: `n2:8080`. What makes runs differ is described at [`Node`]: an order of a `HashMap` that
-//! others can see, or a random id. Tests of the crate that need real sockets want a Cargo feature in the place of `test`.
+//! Hosts are named `n1`, `n2` and so on, and addresses use these names: `n2:8080`. See [`Node`] for sources of
+//! nondeterminism, such as an observable `HashMap` iteration order or a random ID. If other tests in the crate need
+//! real sockets, gate the import on a Cargo feature instead of `test`.
 
 pub mod axum;
 pub mod reqwest;
@@ -47,24 +48,24 @@ use crate::node::disk::Disk;
 use crate::node::pause::PauseGate;
 
 ::tokio::task_local! {
-    /// Where the present task runs.
+    /// The network and disk of the host on which the current task runs.
     static HOST_CONTEXT: HostContext;
 }
 
-/// What a process finds.
+/// The simulated resources that are available to a task.
 #[derive(Clone)]
 struct HostContext {
     net: Net,
-    /// Clients have none.
+    /// The node's disk, or `None` on a client.
     disk: Option<Disk>,
 }
 
-/// Runs a service on `node`, with all the tasks that it spawns.
+/// Runs `service`, and every task that it spawns, on `node`.
 pub async fn within<T>(node: Node, service: impl Future<Output = T>) -> T {
     HOST_CONTEXT.scope(HostContext { net: node.net, disk: Some(node.disk) }, service).await
 }
 
-/// Lets a service's own client ask over `net`, which a workload gives to the clients that it makes.
+/// Runs a service's own client code on `net`, the network handle that a workload passes to each client.
 pub async fn run_as_client<T>(net: Net, client: impl Future<Output = T>) -> T {
     HOST_CONTEXT.scope(HostContext { net, disk: None }, client).await
 }
@@ -78,14 +79,15 @@ fn current_context() -> io::Result<HostContext> {
     })
 }
 
-/// The task as one of the present process: on the same node, and standing still while that is paused. It panics outside of a simulation.
+/// Wraps `task` so that it runs on the current node and is suspended while that node is paused. Panics outside a
+/// simulation.
 #[track_caller]
 fn bind_to_current_node<T: 'static>(task: impl Future<Output = T> + 'static) -> impl Future<Output = T> + 'static {
     let context = current_context().unwrap_or_else(|error| panic!("{error}"));
     PauseGate::current().guard(Box::pin(HOST_CONTEXT.scope(context, task)))
 }
 
-/// Starts a task of the same process.
+/// Spawns a task on the current simulated node.
 #[track_caller]
 pub fn spawn<T: 'static>(task: impl Future<Output = T> + 'static) -> JoinHandle<T> {
     ::tokio::task::spawn_local(bind_to_current_node(task))

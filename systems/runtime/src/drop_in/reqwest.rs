@@ -1,4 +1,5 @@
-//! The part of `reqwest` with which services ask one another: plain HTTP, with texts and JSON, on a simulated network.
+//! A drop-in replacement for the subset of `reqwest` that services use to call each other: plain HTTP with text and
+//! JSON bodies, on the simulated network.
 
 #![expect(clippy::unused_async, reason = "the functions that these replace are async, so callers await them")]
 
@@ -14,13 +15,13 @@ use super::current_context;
 use crate::net::call::CallError;
 use crate::net::http_client::HttpClient;
 
-/// What a request gives.
+/// The result of a request.
 pub type Result<T> = std::result::Result<T, Error>;
 
-/// Without a timeout a request may take so long.
+/// The timeout that applies when the caller sets none. It is long enough to be effectively unlimited.
 const DEFAULT_TIMEOUT: Duration = Duration::from_hours(1);
 
-/// Why a request has no answer, or not the one that was wanted.
+/// The error returned when a request gets no response or an unacceptable response.
 #[derive(Debug, thiserror::Error)]
 #[error("{what}")]
 pub struct Error {
@@ -36,59 +37,59 @@ impl Error {
         Error { what: message.to_string(), status: None, not_sent: false, timed_out: false }
     }
 
-    /// The time was over.
+    /// Returns `true` if the request timed out.
     pub fn is_timeout(&self) -> bool {
         self.timed_out
     }
 
-    /// There was no connection.
+    /// Returns `true` if no connection could be established.
     pub fn is_connect(&self) -> bool {
         self.not_sent
     }
 
-    /// The status was an error.
+    /// Returns `true` if the error was caused by an HTTP error status.
     pub fn is_status(&self) -> bool {
         self.status.is_some()
     }
 
-    /// The status, if that was the error.
+    /// Returns the HTTP status, if the error was caused by an error status.
     pub fn status(&self) -> Option<StatusCode> {
         self.status
     }
 }
 
-/// Makes a client.
+/// A builder for a [`Client`].
 #[derive(Clone, Debug, Default)]
 pub struct ClientBuilder {
     timeout: Option<Duration>,
 }
 
 impl ClientBuilder {
-    /// With the defaults.
+    /// Creates a builder with the default settings.
     pub fn new() -> ClientBuilder {
         ClientBuilder::default()
     }
 
-    /// How long a request may take.
+    /// Sets the timeout for each request.
     #[must_use]
     pub fn timeout(self, timeout: Duration) -> ClientBuilder {
         ClientBuilder { timeout: Some(timeout) }
     }
 
-    /// Only the whole request has a timeout here.
+    /// Does nothing. Only the timeout for the whole request is supported.
     #[must_use]
     pub fn connect_timeout(self, _timeout: Duration) -> ClientBuilder {
         self
     }
 
-    /// The client of the node that runs this.
+    /// Creates a client on the current simulated node. Fails outside a simulation.
     pub fn build(self) -> Result<Client> {
         let (net, timeout) = (current_context().map_err(Error::new)?.net, self.timeout.unwrap_or(DEFAULT_TIMEOUT));
         Ok(Client { http: HttpClient::new(net, timeout), timeout })
     }
 }
 
-/// Sends requests; clones share their connections.
+/// An HTTP client. Clones share the same connection pool.
 #[derive(Clone, Debug)]
 pub struct Client {
     http: HttpClient,
@@ -105,27 +106,27 @@ macro_rules! methods {
 }
 
 impl Client {
-    /// A client without a timeout. It panics outside of a simulation.
+    /// Creates a client with the default settings. Panics outside a simulation.
     #[expect(clippy::new_without_default, reason = "a client can only be created on a node")]
     pub fn new() -> Client {
         ClientBuilder::new().build().expect("`Client::new` must be called on a simulated node")
     }
 
-    /// To choose a timeout.
+    /// Returns a builder, which can set a timeout.
     pub fn builder() -> ClientBuilder {
         ClientBuilder::new()
     }
 
     methods!(get GET, post POST, put PUT, patch PATCH, delete DELETE, head HEAD);
 
-    /// A request of any method.
+    /// Starts building a request with the given method and URL.
     pub fn request(&self, method: Method, url: impl AsRef<str>) -> RequestBuilder {
         let request = hyper::Request::builder().method(method).uri(url.as_ref());
         RequestBuilder { client: self.clone(), request, body: Ok(Bytes::new()) }
     }
 }
 
-/// A request that was not sent yet.
+/// A builder for a request that has not been sent yet.
 #[derive(Debug)]
 #[must_use = "the request is not sent until `send` is called"]
 pub struct RequestBuilder {
@@ -135,29 +136,29 @@ pub struct RequestBuilder {
 }
 
 impl RequestBuilder {
-    /// With a header.
+    /// Adds a header to the request.
     pub fn header(self, name: impl AsRef<str>, value: impl AsRef<str>) -> RequestBuilder {
         RequestBuilder { request: self.request.header(name.as_ref(), value.as_ref()), ..self }
     }
 
-    /// With a body.
+    /// Sets the request body.
     pub fn body(self, body: impl Into<Bytes>) -> RequestBuilder {
         RequestBuilder { body: Ok(body.into()), ..self }
     }
 
-    /// With a value as JSON.
+    /// Serializes `value` as JSON and uses it as the request body.
     pub fn json<T: Serialize + ?Sized>(self, value: &T) -> RequestBuilder {
         let body = serde_json::to_vec(value).map(Bytes::from).map_err(Error::new);
         RequestBuilder { body, ..self.header("content-type", "application/json") }
     }
 
-    /// How long it may take, in the place of the client's timeout.
+    /// Sets a timeout for this request, overriding the client's timeout.
     pub fn timeout(self, timeout: Duration) -> RequestBuilder {
         let http = self.client.http.with_timeout(timeout);
         RequestBuilder { client: Client { http, timeout }, ..self }
     }
 
-    /// Sends it once, and awaits the whole answer.
+    /// Sends the request without retrying and waits for the complete response.
     pub async fn send(self) -> Result<Response> {
         let request = self.request.body(self.body?).map_err(Error::new)?;
         let started = Instant::now();
@@ -170,22 +171,22 @@ impl RequestBuilder {
     }
 }
 
-/// An answer.
+/// An HTTP response whose body has been fully received.
 #[derive(Debug)]
 pub struct Response(hyper::Response<Bytes>);
 
 impl Response {
-    /// Its status.
+    /// Returns the status code.
     pub fn status(&self) -> StatusCode {
         self.0.status()
     }
 
-    /// Its headers.
+    /// Returns the response headers.
     pub fn headers(&self) -> &header::HeaderMap {
         self.0.headers()
     }
 
-    /// An error if the status is one.
+    /// Converts a response with a 4xx or 5xx status into an error.
     pub fn error_for_status(self) -> Result<Response> {
         let status = self.status();
         if status.is_client_error() || status.is_server_error() {
@@ -194,17 +195,17 @@ impl Response {
         Ok(self)
     }
 
-    /// Its body.
+    /// Returns the response body as bytes.
     pub async fn bytes(self) -> Result<Bytes> {
         Ok(self.0.into_body())
     }
 
-    /// Its body as a text.
+    /// Returns the response body as text, replacing invalid UTF-8.
     pub async fn text(self) -> Result<String> {
         Ok(String::from_utf8_lossy(self.0.body()).into_owned())
     }
 
-    /// What its body says as JSON.
+    /// Deserializes the response body as JSON.
     pub async fn json<T: DeserializeOwned>(self) -> Result<T> {
         serde_json::from_slice(self.0.body()).map_err(Error::new)
     }

@@ -1,4 +1,4 @@
-//! A service as others write it: it names `tokio`, `axum` and `reqwest`, and nothing of netsplit.
+//! Tests the drop-in modules with an ordinary service that uses only the `tokio`, `axum` and `reqwest` APIs.
 
 use std::time::Duration;
 
@@ -21,7 +21,8 @@ mod service {
     use tokio::net::{TcpListener, TcpStream};
     use tokio::task::JoinSet;
 
-    /// Counts its starts in a file, shouts lines on port 7100, and answers over HTTP what all of `peers` say.
+    /// Runs the service. It counts its starts in a file, echoes lines in uppercase on port 7100, and serves the
+    /// combined responses of `peers` over HTTP.
     pub(super) async fn serve(peers: Vec<String>) -> std::io::Result<()> {
         let previous_starts = tokio::fs::read_to_string("data/lives").await.unwrap_or_default();
         let mut file = tokio::fs::OpenOptions::new().create(true).append(true).open("data/lives").await?;
@@ -87,7 +88,7 @@ fn unmodified_service_runs_on_simulated_nodes() {
     assert_eq!(get_all_from_n2(&mut cluster).body(), "HELLO 2, HELLO 2");
 }
 
-/// What n2 answers of the others.
+/// Requests `/all` from n2, which combines the responses of its peers.
 fn get_all_from_n2(cluster: &mut Cluster) -> Response<Bytes> {
     cluster.run_client(|net| async move {
         let request = Request::get("http://n2/all").body("").expect("the request is well formed");

@@ -1,5 +1,5 @@
-//! What may be concluded from a request that was not answered as it was meant: [`Unavailable`] is how a node says it,
-//! [`CallError`] is what its caller concludes.
+//! Errors that describe whether a failed request took effect. A node reports the failure as [`Unavailable`], and the
+//! caller receives a [`CallError`].
 
 #[doc(hidden)]
 pub use crate::compat::in_net_call::*;
@@ -8,21 +8,21 @@ use bytes::Bytes;
 use hyper::header::HeaderName;
 use hyper::{Response, StatusCode};
 
-/// Why a call has no answer that the model could explain.
+/// The reason why a call produced no usable response, classified by whether the request may have taken effect.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CallError {
-    /// Not one byte was sent: no effect.
+    /// No bytes were sent, so the request had no effect.
     #[error("not sent: {0}")]
     NotSent(String),
-    /// The system refused, and said that the call had no effect.
+    /// The system rejected the request and reported that it had no effect.
     #[error("refused: {0}")]
     Refused(String),
-    /// Nobody knows: it may take effect at any time, or never.
+    /// The outcome is unknown. The request may take effect at any time, or never.
     #[error("lost: {0}")]
     Lost(String),
 }
 
-/// Why a node could not answer, and what that says of the request's effect.
+/// The reason why a node could not serve a request, and whether the request may still take effect.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unavailable {
     /// The request had no effect and never will.
@@ -31,15 +31,15 @@ pub enum Unavailable {
     /// The request may still take effect.
     #[error("{0}; may still take effect")]
     MayTakeEffect(String),
-    /// This variant never offers it.
+    /// This variant of the system does not support the operation.
     #[error("{0} is not offered by this variant")]
     NotOffered(&'static str),
-    /// The node was to answer from its own copy, and has none.
+    /// The request required a read from the node's local cache, and the cache has no entry.
     #[error("not cached at this node")]
     NotCached,
 }
 
-/// A peer that can't have seen a write has done nothing; one that may have seen it, may have.
+/// A write that was not sent or was refused has no effect. A write that may have reached the peer may take effect.
 impl From<CallError> for Unavailable {
     fn from(error: CallError) -> Unavailable {
         match error {
@@ -49,7 +49,8 @@ impl From<CallError> for Unavailable {
     }
 }
 
-/// Says, on a 503, whether the request may still take effect: `none` or `unknown`.
+/// The header on a 503 response that states whether the request may still take effect. Its value is `none` or
+/// `unknown`.
 pub const EFFECT_HEADER: HeaderName = HeaderName::from_static("effect");
 
 impl IntoResponse for Unavailable {
@@ -68,7 +69,8 @@ impl IntoResponse for Unavailable {
     }
 }
 
-/// What may be concluded from any other answer: only one that says so had no effect.
+/// Converts an unexpected response into a [`CallError`]. The outcome is unknown unless the response states that the
+/// request had no effect.
 pub(crate) fn classify_failure(response: &Response<Bytes>) -> CallError {
     let reason = format!("{}: {}", response.status().as_u16(), body_text(response));
     let has_no_effect = response.headers().get(EFFECT_HEADER).is_some_and(|effect| effect == "none");
@@ -79,7 +81,7 @@ pub(crate) fn classify_failure(response: &Response<Bytes>) -> CallError {
     }
 }
 
-/// The text of an answer.
+/// Returns the response body as text, replacing invalid UTF-8.
 pub(crate) fn body_text(response: &Response<Bytes>) -> String {
     String::from_utf8_lossy(response.body()).into_owned()
 }

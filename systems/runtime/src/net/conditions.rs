@@ -1,9 +1,10 @@
-//! The conditions on the links: how often the network loses, doubles, reorders or damages a single message, and how much a link
-//! carries. Cuts and delays are turmoil's.
+//! Per-link network faults: message loss, duplication, reordering and corruption, and bandwidth limits. turmoil
+//! implements partitions and link latency.
 //!
-//! A message between nodes is a frame on a link that promises no delivery: all of that can happen to it. HTTP and Redis go over TCP,
-//! which hides it at the price of time: a segment that is lost or damaged is sent again after a time-out, and duplicates are thrown
-//! away (RFC 9293; the first retransmission time-out of Linux). On a narrow link both wait until what was sent before has left.
+//! Messages between nodes are frames on an unreliable link, so every fault applies to them. HTTP and Redis use TCP,
+//! which turns these faults into latency: a lost or corrupted segment is retransmitted after a timeout, and duplicates
+//! are discarded (RFC 9293; Linux's initial retransmission timeout). On a bandwidth-limited link, both frames and
+//! segments queue behind earlier data.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -21,31 +22,31 @@ use crate::node::dice::labeled_rng;
 #[doc(hidden)]
 pub use crate::compat::conditions_aliases::*;
 
-/// How long TCP waits before it sends a lost segment again.
+/// The time that TCP waits before it retransmits a lost segment.
 pub(crate) const RETRANSMISSION_TIMEOUT: Duration = Duration::from_millis(200);
 
-/// How often which fault hits a message that is sent on one link in one direction, in thousandths.
+/// The fault rates and bandwidth limit for one direction of a link. Rates are per thousand messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Conditions {
-    /// The message is lost.
+    /// The rate at which messages are lost.
     pub loss_permille: u16,
-    /// It arrives twice.
+    /// The rate at which messages arrive twice.
     pub duplication_permille: u16,
-    /// The next message overtakes it.
+    /// The rate at which a message is overtaken by the next message.
     pub reordering_permille: u16,
-    /// A bit of it is flipped.
+    /// The rate at which a bit in a message is flipped.
     pub corruption_permille: u16,
-    /// It arrives long after others that were sent later.
+    /// The rate at which a message arrives long after messages that were sent later.
     pub delay_permille: u16,
-    /// It arrives, and long after that again.
+    /// The rate at which a message arrives normally and then again much later.
     pub echo_permille: u16,
-    /// How much the link carries; `None` for as much as is sent.
+    /// The bandwidth limit, or `None` for unlimited bandwidth.
     pub bytes_per_s: Option<u32>,
 }
 
 impl Conditions {
-    /// Both at once: the higher rate of each fault, and the lower bandwidth.
+    /// Combines two sets of conditions, using the higher rate for each fault and the lower bandwidth.
     #[must_use]
     pub fn combine(self, other: Conditions) -> Conditions {
         Conditions {
@@ -60,55 +61,55 @@ impl Conditions {
     }
 }
 
-/// What happens to one message.
+/// The outcome of sending one message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DeliveryOutcome {
     Delivered,
     Lost,
     Duplicated,
     Reordered,
-    /// A bit is flipped, chosen by this number.
+    /// One bit is flipped. The number selects the bit.
     Corrupted(u32),
-    /// It arrives so much later.
+    /// The message arrives after this additional delay.
     Delayed(Duration),
-    /// It arrives, and so much later again.
+    /// The message arrives normally, and again after this delay.
     Echoed(Duration),
 }
 
-/// How late a message is that is late, in milliseconds: some by less than a time-out, some by more than an election.
+/// The range of delays for delayed and echoed messages. It spans from less than a timeout to more than an election.
 const DELAY_RANGE_MS: std::ops::RangeInclusive<u64> = 50..=2500;
 
-/// How many messages on a link were hit by which fault.
+/// The number of messages on a link that each fault affected.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MessageFaultCounts {
-    /// Lost, or sent again later by TCP.
+    /// Messages that were lost, including TCP segments that were then retransmitted.
     pub lost: u64,
-    /// Arrived twice.
+    /// Messages that arrived twice.
     pub doubled: u64,
-    /// Overtaken by the next one.
+    /// Messages that were overtaken by the next message.
     pub overtaken: u64,
-    /// Damaged.
+    /// Messages that were corrupted.
     pub damaged: u64,
-    /// Arrived late.
+    /// Messages that arrived late.
     pub delayed: u64,
-    /// Arrived, and later again.
+    /// Messages that arrived normally and then again later.
     pub echoed: u64,
-    /// Had to wait until a narrow link had room.
+    /// Messages that were queued because of a bandwidth limit.
     pub queued: u64,
 }
 
-/// The conditions on all links of a run; clones are the same.
+/// The conditions on all links in a run. Clones share the same state.
 #[derive(Clone, Debug)]
 pub struct LinkConditions {
     seed: u64,
-    /// Whether any link was ever set: perfect ones cost nothing.
+    /// Whether conditions were ever set on any link. Until then, sending a message skips the lock.
     is_impaired: Arc<AtomicBool>,
     links: Arc<Mutex<Links>>,
     traffic: Traffic,
     link_states: LinkStates,
 }
 
-/// By sender, then by receiver.
+/// The state of each link, keyed by sender and then by receiver.
 type Links = BTreeMap<String, BTreeMap<String, Link>>;
 
 #[derive(Debug)]
@@ -116,19 +117,20 @@ struct Link {
     conditions: Conditions,
     rng: ChaCha8Rng,
     counts: MessageFaultCounts,
-    /// When all that was sent so far will have left, in simulated time.
+    /// The simulated time at which all queued data will have been transmitted.
     queue_drains_at: Duration,
 }
 
 impl LinkConditions {
-    /// All links are perfect until [`LinkConditions::set`]. Each direction of each link draws from a random stream of its own, of `seed`.
+    /// Creates a network that has no faults until [`LinkConditions::set`] is called. Each direction of each link has
+    /// its own RNG, derived from `seed`.
     pub fn perfect(seed: u64) -> LinkConditions {
         let (is_impaired, links, traffic, link_states) = Default::default();
         LinkConditions { seed, is_impaired, links, traffic, link_states }
     }
 
-    /// How packets of real programs pass from one host to another from now on, and what that adds to their latency. Those of simulated
-    /// sockets have it from turmoil.
+    /// Sets the link state and the additional latency for packets that real programs send from `from` to `to`. For
+    /// simulated sockets, turmoil provides both.
     pub fn set_link_state(&self, from: &str, to: &str, state: Passage, delay: Duration) {
         self.link_states.set(from, to, state, delay);
     }
@@ -137,7 +139,7 @@ impl LinkConditions {
         &self.link_states
     }
 
-    /// What nodes say to one another on these links.
+    /// Returns the tracker for the messages that nodes exchange on these links.
     pub fn traffic(&self) -> &Traffic {
         &self.traffic
     }
@@ -154,24 +156,25 @@ impl LinkConditions {
         });
         link.conditions = conditions;
         if conditions.bytes_per_s.is_none() {
-            // What waited has left.
+            // Removing the bandwidth limit drains the queue immediately.
             link.queue_drains_at = Duration::ZERO;
         }
     }
 
-    /// Every direction of a link that was ever set, as from and to.
+    /// Returns the `(from, to)` pair of every link on which conditions were ever set.
     pub fn links(&self) -> Vec<(String, String)> {
         let links = self.links.lock().expect("the mutex is not poisoned");
         links.iter().flat_map(|(from, links)| links.keys().map(|to| (from.clone(), to.clone()))).collect()
     }
 
-    /// How many messages from one host to another were hit so far.
+    /// Returns the number of messages from `from` to `to` that each fault has affected so far.
     pub fn fault_counts(&self, from: &str, to: &str) -> MessageFaultCounts {
         let links = self.links.lock().expect("the mutex is not poisoned");
         links.get(from).and_then(|links| links.get(to)).map(|link| link.counts).unwrap_or_default()
     }
 
-    /// When so many bytes that are sent `now` will have left, behind all that was sent before; `None` if nothing holds them up.
+    /// Queues `size_bytes` behind earlier data and returns the time at which the transmission completes. Returns `None`
+    /// if the link has no bandwidth limit.
     pub(crate) fn enqueue(&self, from: &str, to: &str, size_bytes: usize, now: Duration) -> Option<Duration> {
         let mut links = self.impaired_links()?;
         let link = links.get_mut(from)?.get_mut(to)?;
@@ -182,7 +185,7 @@ impl LinkConditions {
         Some(link.queue_drains_at)
     }
 
-    /// Whether a link is narrow: when it is no more, what waited leaves at once.
+    /// Returns `true` if the link has a bandwidth limit. Queued data is released as soon as the limit is removed.
     pub(crate) fn is_throttled(&self, from: &str, to: &str) -> bool {
         let links = self.impaired_links();
         let link = links.as_ref().and_then(|links| links.get(from)?.get(to));
@@ -193,17 +196,18 @@ impl LinkConditions {
         self.is_impaired.load(Ordering::Relaxed).then(|| self.links.lock().expect("the mutex is not poisoned"))
     }
 
-    /// Draws what happens to a frame between nodes.
+    /// Randomly chooses the outcome for a frame between nodes.
     pub(crate) fn outcome(&self, from: &str, to: &str) -> DeliveryOutcome {
         self.sample_outcome(from, to, true).unwrap_or(DeliveryOutcome::Delivered)
     }
 
-    /// Draws whether TCP must send a segment again.
+    /// Randomly decides whether TCP must retransmit a segment.
     pub(crate) fn sample_retransmission(&self, from: &str, to: &str) -> bool {
         matches!(self.sample_outcome(from, to, false), Some(DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_)))
     }
 
-    /// Of a segment of TCP, which is no frame, nobody ever sees that it was doubled or overtaken: it is not counted.
+    /// Chooses and counts the outcome for one message. Returns `None` if the link has no faults. Duplication and
+    /// reordering are counted only for frames, because TCP hides both.
     fn sample_outcome(&self, from: &str, to: &str, is_framed: bool) -> Option<DeliveryOutcome> {
         let mut links = self.impaired_links()?;
         let Link { conditions, rng, counts, .. } = links.get_mut(from)?.get_mut(to)?;
@@ -227,7 +231,7 @@ impl LinkConditions {
             && conditions.delay_permille > 0
             && fault_occurs(conditions.delay_permille, &mut counts.delayed, true)
         {
-            // Where no message is late nothing is drawn for it: a stored plan goes on as it did.
+            // The RNG is not used when the delay rate is zero, so stored plans without this fault replay unchanged.
             DeliveryOutcome::Delayed(Duration::from_millis(rng.random_range(DELAY_RANGE_MS)))
         } else if is_framed
             && conditions.echo_permille > 0

@@ -1,39 +1,41 @@
-//! What messages say: the beginning of each, kept beside the log of the network, for people who read a report.
+//! Stores a prefix of each message's payload alongside the message log, for display in reports.
 
 use std::collections::BTreeMap;
 
 use super::message_log::{Message, MessageEvent};
 use crate::annotations::Annotations;
 
-/// Of each message so many bytes are kept; most are shorter.
+/// The maximum number of bytes stored for each message. Most messages are shorter.
 const MAX_PREFIX_BYTES: usize = 400;
 
-/// Beyond this no more is kept: some 25 simulated minutes under the standard load.
+/// The limit on the total size of all prefixes. It covers about 25 simulated minutes at the standard load.
 const MAX_TOTAL_PREFIX_BYTES: usize = 256 << 20;
 
-/// So much is kept of the long packets of real programs, whose protocols can't be read with gaps.
+/// The limit on the total size of full payloads. Long packets from real programs are stored in full, because their
+/// protocols cannot be decoded with gaps.
 const MAX_TOTAL_PAYLOAD_BYTES: usize = 64 << 20;
 
-/// What the messages of a run say. It is no part of what makes two runs the same.
+/// The payloads of the messages in a run. Payloads are not part of the run's digest.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MessageContents {
     prefixes: Vec<u8>,
-    /// By their positions in the log.
+    /// Full payloads, keyed by their index in the message log.
     full_payloads: BTreeMap<usize, Vec<u8>>,
     full_payload_bytes: usize,
-    /// The typed meaning of the errors and node states of the same run.
+    /// The annotations for the errors and node states in the same run.
     pub annotations: Annotations,
 }
 
 impl MessageContents {
-    /// Keeps the beginning of a message that was sent or lost.
+    /// Stores the prefix of a message that was sent or lost.
     pub(super) fn store_prefix(&mut self, bytes: &[u8]) {
         if self.prefixes.len() < MAX_TOTAL_PREFIX_BYTES {
             self.prefixes.extend_from_slice(&bytes[..bytes.len().min(MAX_PREFIX_BYTES)]);
         }
     }
 
-    /// Keeps all of the message at this position in the log.
+    /// Stores the full payload of the message at `position` in the log, if it is longer than a prefix and the total
+    /// limit allows.
     pub(super) fn store_full_payload(&mut self, position: usize, bytes: &[u8]) {
         if bytes.len() > MAX_PREFIX_BYTES && self.full_payload_bytes < MAX_TOTAL_PAYLOAD_BYTES {
             self.full_payload_bytes += bytes.len();
@@ -41,13 +43,14 @@ impl MessageContents {
         }
     }
 
-    /// All of the message at this position in the log, if more of it was kept than
-    /// [`MessageContents::pair_with_prefixes`] gives.
+    /// Returns the full payload of the message at `position` in the log, if more than the prefix from
+    /// [`MessageContents::pair_with_prefixes`] was stored.
     pub fn full_payload(&self, position: usize) -> Option<&[u8]> {
         self.full_payloads.get(&position).map(Vec::as_slice)
     }
 
-    /// What each of these messages says, which must be all of the run's: nothing for an attempt to connect or a delivery.
+    /// Pairs each message with its stored prefix. `messages` must be the run's complete log. The prefix is empty for
+    /// connection attempts and deliveries.
     pub fn pair_with_prefixes<'a>(&'a self, messages: &'a [Message]) -> impl Iterator<Item = (&'a Message, &'a [u8])> {
         let mut offset = 0;
         messages.iter().map(move |message| {

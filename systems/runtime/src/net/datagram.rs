@@ -1,4 +1,5 @@
-//! Messages without connections, as UDP carries them: each is lost, late or doubled by itself, and may overtake others.
+//! Connectionless messages with UDP semantics. Each message can independently be lost, delayed, duplicated or
+//! reordered.
 
 use std::cell::RefCell;
 use std::io;
@@ -14,25 +15,28 @@ use super::conditions::DeliveryOutcome;
 use super::message_log::{Connection, MessageEvent, now};
 use super::{Backend, Net, SegmentState};
 
-/// The longest message that is received whole.
+/// The size of the largest datagram that can be received without truncation.
 const MAX_DATAGRAM_BYTES: usize = 32 << 20;
 
-/// How much later a message arrives that the next one overtakes.
+/// The additional delay of a reordered message, which lets the next message overtake it.
 pub(super) const REORDER_DELAY: Duration = Duration::from_millis(20);
 
-/// Before each message stands its exchange: two bytes for the number, one for the side.
+/// The size of the header that encodes a datagram's [`Exchange`]: two bytes for the number and one byte for the
+/// direction.
 const HEADER_BYTES: usize = 3;
 
-/// By what the record of the network finds the arrival of a message, and the answer to a question.
+/// Identifies a datagram in the message log, so that a send can be matched to its delivery and a request to its
+/// response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Exchange {
-    /// A number that the question and its answer share. Of two hosts hardly any two under way have the same.
+    /// A number shared by a request and its response. Concurrent exchanges between two hosts rarely have the same
+    /// number.
     pub number: u16,
-    /// Whether this is the answer.
+    /// Whether the datagram is the response rather than the request.
     pub is_answer: bool,
 }
 
-/// A port of a host in the simulated network; clones are the same.
+/// A UDP socket on a simulated host. Clones share the same socket.
 #[derive(Clone, Debug)]
 pub struct Datagrams(Rc<Socket>);
 
@@ -43,12 +47,12 @@ struct Socket {
 }
 
 thread_local! {
-    /// Where messages arrive. Memory that nothing was written to yet takes no room.
+    /// The receive buffer. Its pages use no physical memory until they are written.
     static RECEIVE_BUFFER: RefCell<Vec<u8>> = RefCell::new(vec![0; MAX_DATAGRAM_BYTES]);
 }
 
 impl Net {
-    /// Takes messages on `port`, or on a free one if that is 0. There are none on real sockets.
+    /// Binds a datagram socket to `port`, or to a free port if `port` is 0. Fails outside a simulation.
     pub async fn datagrams(&self, port: u16) -> io::Result<Datagrams> {
         if let Backend::Real(_) = self.backend {
             return Err(io::Error::new(io::ErrorKind::Unsupported, "datagrams are supported only in a simulation"));
@@ -59,13 +63,12 @@ impl Net {
 }
 
 impl Datagrams {
-    /// Its port.
+    /// Returns the local port.
     pub fn port(&self) -> u16 {
         self.0.udp.local_addr().map_or(0, |address| address.port())
     }
 
-    /// Sends `bytes`, which leave after `latency`. `display_bytes` is what the record of the network shows in their
-    /// place.
+    /// Sends `bytes` after a delay of `latency`. The message log records `display_bytes` in place of the payload.
     pub fn send(
         &self,
         to: (&Arc<str>, u16),
@@ -79,7 +82,7 @@ impl Datagrams {
         let connection = Connection { port: number, is_initiator: !is_response };
         let mut logged_bytes = display_bytes.to_vec();
         logged_bytes.resize(bytes.len(), b' ');
-        // A checksum finds what is damaged, and it is thrown away.
+        // A corrupted datagram fails its checksum and is discarded.
         let (event, delays) = match net.sample_frame_outcome(host) {
             DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_) => (MessageEvent::Lose, Vec::new()),
             DeliveryOutcome::Delivered => (MessageEvent::Send, vec![Duration::ZERO]),
@@ -96,17 +99,18 @@ impl Datagrams {
         }
     }
 
-    /// Until when a narrow link makes a message wait for those before it.
+    /// Returns the time at which a message leaves the link's queue, or `None` if the link has no bandwidth limit.
     fn enqueue(&self, to: &str, size_bytes: usize) -> Option<Duration> {
         let Backend::Simulated { links, .. } = &self.0.net.backend else { return None };
         links.enqueue(&self.0.net.local_host, to, size_bytes, now())
     }
 
-    /// Sends it so long after it has left the queue, which it does at once when the link is wide again.
+    /// Sends `packet` once `delay` has elapsed since it left the queue. The packet leaves the queue early if the
+    /// bandwidth limit is removed.
     fn schedule_send(self, to: (Arc<str>, u16), packet: Rc<[u8]>, departure_time: Option<Duration>, delay: Duration) {
         let (net, host) = (self.0.net.clone(), to.0.clone());
         let send_now = move || {
-            // Nobody is notified of a message that does not arrive.
+            // As with UDP, the sender is not notified if delivery fails.
             let _ = self.0.udp.try_send_to(&packet, (&*to.0, to.1));
         };
         if delay.is_zero() && departure_time.is_none() {
@@ -123,7 +127,7 @@ impl Datagrams {
         });
     }
 
-    /// The next message, and the host that it is from.
+    /// Waits for the next datagram, and returns its sender and payload.
     pub async fn receive(&self) -> io::Result<(Arc<str>, Vec<u8>)> {
         loop {
             self.0.udp.readable().await?;
@@ -133,7 +137,7 @@ impl Datagrams {
         }
     }
 
-    /// What has arrived, if it is a message.
+    /// Receives a pending datagram without blocking. Returns `None` if none is pending or its header is incomplete.
     fn try_receive(&self, buffer: &mut [u8]) -> Option<(Arc<str>, Vec<u8>)> {
         let Socket { udp, net } = &*self.0;
         let (size_bytes, address) = udp.try_recv_from(buffer).ok()?;

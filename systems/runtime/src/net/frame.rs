@@ -1,39 +1,39 @@
-//! Frames: how a value is written where bytes may be cut short or damaged, on a link or in a journal.
+//! The frame format for values on links and in journals, where bytes can be truncated or corrupted.
 //!
-//! A frame is the length of its body, the CRC-32 of that length, the CRC-32 of the body, and the body as JSON, so that a
-//! frame that was cut short can be distinguished from one that was damaged.
+//! A frame consists of the body length, the CRC-32 of that length, the CRC-32 of the body, and the JSON body. The
+//! separate length checksum distinguishes a truncated frame from a corrupted frame.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// Bytes before the body.
+/// The size of the frame header.
 pub(crate) const HEADER_BYTES: usize = 12;
 
-/// What some bytes begin with.
+/// The result of decoding the first frame in a buffer.
 #[derive(Debug)]
 pub(crate) enum DecodeResult<T> {
-    /// Nothing, or the beginning of a frame.
+    /// The buffer is empty or contains only part of a frame.
     Incomplete,
-    /// A value, with the length of its frame in bytes.
+    /// A decoded value and the length of its frame in bytes.
     Frame(T, usize),
-    /// A complete frame that is not as it was written, with its length.
+    /// A complete frame with a corrupted body, and the length of the frame in bytes.
     CorruptBody(usize),
-    /// A head that is not as it was written: nobody knows where the next frame begins.
+    /// The header is corrupted, so the start of the next frame is unknown.
     CorruptHeader,
 }
 
-/// A word of the head.
+/// Reads a little-endian `u32` from the header.
 fn read_u32(header: &[u8; HEADER_BYTES], offset: usize) -> u32 {
     u32::from_le_bytes([header[offset], header[offset + 1], header[offset + 2], header[offset + 3]])
 }
 
-/// How long the body of the frame is that `bytes` begin with; `None` if no frame begins there.
+/// Returns the body length of the frame at the start of `bytes`, or `None` if there is no valid header.
 pub(crate) fn body_length(bytes: &[u8]) -> Option<usize> {
     let header = bytes.first_chunk::<HEADER_BYTES>()?;
     (crc32fast::hash(&header[..4]) == read_u32(header, 4)).then(|| read_u32(header, 0) as usize)
 }
 
-/// The value that `bytes` begin with.
+/// Decodes the frame at the start of `bytes`.
 pub(crate) fn decode_first<T: DeserializeOwned>(bytes: &[u8]) -> DecodeResult<T> {
     let Some((header, rest)) = bytes.split_first_chunk::<HEADER_BYTES>() else { return DecodeResult::Incomplete };
     let Some(length_bytes) = body_length(header) else { return DecodeResult::CorruptHeader };
@@ -46,7 +46,7 @@ pub(crate) fn decode_first<T: DeserializeOwned>(bytes: &[u8]) -> DecodeResult<T>
     }
 }
 
-/// The frame of `value`.
+/// Encodes `value` as a frame.
 pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     let body = serde_json::to_vec(value).expect("the value serializes to JSON");
     let length = u32::try_from(body.len()).expect("a value is smaller than 4 GB").to_le_bytes();

@@ -1,5 +1,5 @@
-//! HTTP on both sides: serving a router on the simulated network, and a client that never retries and knows what it
-//! may conclude from a failure.
+//! An HTTP server and client for the simulated network. The client never retries, and its errors state whether a
+//! request may have taken effect.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -31,8 +31,8 @@ pub async fn serve(net: &Net, router: Router) -> Result<(), NodeError> {
     Ok(serve_on(&listener, router, net.is_real(), spawn).await?)
 }
 
-/// Serves `router` on all connections of `listener`, each in a task that `spawn` starts. In a simulation the date header would bring the
-/// real clock into the run.
+/// Serves `router` on every connection that `listener` accepts, using `spawn` to start a task per connection.
+/// `send_date_header` enables the `Date` header, which must be off in a simulation because it reads the real clock.
 pub(crate) async fn serve_on(
     listener: &Listener,
     router: Router,
@@ -52,7 +52,7 @@ pub(crate) async fn serve_on(
     }
 }
 
-/// A client with one connection to each node that it asks, opened anew after any failure.
+/// An HTTP client that keeps one connection per node and reconnects after any failure.
 #[derive(Debug)]
 pub struct Client {
     net: Net,
@@ -61,17 +61,17 @@ pub struct Client {
     connections: BTreeMap<Arc<str>, SendRequest<Full<Bytes>>>,
     /// The maximum size of a response body in bytes, and the error for a larger body.
     body_limit: Option<(usize, CallError)>,
-    /// Numbers that answers gave its user for later, by name: the tokens of locks.
+    /// Named numbers from earlier responses that the client's user needs later, such as lock tokens.
     pub notes: BTreeMap<String, u64>,
 }
 
 impl Client {
-    /// A client whose calls take at most `timeout`.
+    /// Creates a client whose calls time out after `timeout`.
     pub fn new(net: Net, timeout: Duration) -> Client {
         Client { net, port: HTTP_PORT, timeout, connections: BTreeMap::new(), body_limit: None, notes: BTreeMap::new() }
     }
 
-    /// The same, for servers that listen on another port than [`HTTP_PORT`].
+    /// Sets the server port, which defaults to [`HTTP_PORT`].
     #[must_use]
     pub fn on_port(self, port: u16) -> Client {
         Client { port, ..self }
@@ -83,13 +83,13 @@ impl Client {
         Client { body_limit: Some((max_bytes, error)), ..self }
     }
 
-    /// Another client of the same host, with connections of its own, to ask side by side.
+    /// Creates a client with the same settings and separate connections, for concurrent requests.
     #[must_use]
     pub fn fork(&self) -> Client {
         Client { body_limit: self.body_limit.clone(), ..Client::new(self.net.clone(), self.timeout).on_port(self.port) }
     }
 
-    /// Sends `request` to `node` and awaits the whole answer.
+    /// Sends `request` to `node` and waits for the complete response.
     pub async fn call(&mut self, node: &Arc<str>, request: Request<Full<Bytes>>) -> Result<Response<Bytes>, CallError> {
         let started = tokio::time::Instant::now();
         let mut connection = self.take_connection(node).await?;
@@ -110,7 +110,7 @@ impl Client {
         }
     }
 
-    /// Reads a whole body. The inner error is that of the body limit.
+    /// Reads the entire body. The inner error means that the body exceeded the size limit.
     async fn read_body(&self, mut body: Incoming) -> hyper::Result<Result<Bytes, CallError>> {
         let mut bytes = BytesMut::new();
         loop {
@@ -125,7 +125,8 @@ impl Client {
         }
     }
 
-    /// A connection that is ready to send; it is the caller's, so that one that failed is never used again.
+    /// Returns a connection that is ready to send. The connection is removed from the pool, so a failed connection is
+    /// never reused.
     async fn take_connection(&mut self, node: &Arc<str>) -> Result<SendRequest<Full<Bytes>>, CallError> {
         if let Some(mut connection) = self.connections.remove(node)
             && connection.ready().await.is_ok()

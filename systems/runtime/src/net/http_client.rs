@@ -1,4 +1,4 @@
-//! An HTTP client as services know it: shared, and asked with `&self`, for code that runs on real sockets elsewhere.
+//! A shareable HTTP client with a conventional `&self` API, for service code that uses real sockets in production.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -29,18 +29,18 @@ use crate::node::HTTP_PORT;
 pub struct HttpClient {
     net: Net,
     timeout: Duration,
-    /// Those that nobody uses, by the port that they ask.
+    /// The idle clients, keyed by server port.
     idle_clients: Arc<Mutex<BTreeMap<u16, Vec<Client>>>>,
 }
 
 impl HttpClient {
-    /// A client whose requests take at most `timeout`.
+    /// Creates a client whose requests time out after `timeout`.
     pub fn new(net: Net, timeout: Duration) -> HttpClient {
         HttpClient { net, timeout, idle_clients: Arc::default() }
     }
 
-    /// Sends a request to the host and the port of its URI, `http://n2:8080/path`, and awaits the whole answer. It is sent once, and
-    /// the error says what may be concluded.
+    /// Sends a request to the host and port in its URI, such as `http://n2:8080/path`, and waits for the complete
+    /// response. The request is never retried. An error states whether the request may have taken effect.
     pub async fn execute<B: Into<Bytes>>(&self, request: Request<B>) -> Result<Response<Bytes>, CallError> {
         let (mut head, body) = request.into_parts();
         let Some(authority) = head.uri.authority().cloned() else {
@@ -59,7 +59,7 @@ impl HttpClient {
         response
     }
 
-    /// A client with connections of its own whose requests take at most `timeout`.
+    /// Creates a client with a separate connection pool whose requests time out after `timeout`.
     pub(crate) fn with_timeout(&self, timeout: Duration) -> HttpClient {
         HttpClient::new(self.net.clone(), timeout)
     }

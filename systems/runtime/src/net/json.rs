@@ -1,4 +1,4 @@
-//! Interfaces that speak JSON: how a node answers, and how a client asks.
+//! Helpers for sending and requesting JSON over HTTP.
 
 use std::sync::Arc;
 
@@ -14,14 +14,15 @@ use serde::de::DeserializeOwned;
 use crate::net::call::{CallError, classify_failure};
 use crate::net::http::Client;
 
-/// An answer that is this value.
+/// Builds a response with `value` as its JSON body.
 #[doc(hidden)]
 pub fn response(value: &impl Serialize) -> Response {
     let json = serde_json::to_string(value).expect("the response serializes to JSON");
     ([(header::CONTENT_TYPE, "application/json")], json).into_response()
 }
 
-/// Asks `node` and reads its answer; a refusal (409) is an answer, too. An `Err` of anything else that is no success.
+/// Sends a request to `node` and parses the JSON response. Status 409 (conflict) counts as a valid response. Any other
+/// unsuccessful status is an error.
 pub async fn call<T: DeserializeOwned>(
     http: &mut Client,
     node: &Arc<str>,

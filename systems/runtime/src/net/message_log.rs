@@ -1,5 +1,5 @@
-//! The log of the network: every connection attempt, send and delivery, for message counts, space-time diagrams and
-//! the proof that two runs were the same.
+//! The log of every connection attempt, send and delivery. It is used for message counts and space-time diagrams, and
+//! to verify that two runs were identical.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -11,7 +11,7 @@ use super::contents::MessageContents;
 #[doc(hidden)]
 pub use crate::compat::message_log_aliases::*;
 
-/// What happened on a connection.
+/// The kind of an entry in the message log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum MessageEvent {
@@ -21,37 +21,39 @@ pub enum MessageEvent {
     Send,
     /// `to` took bytes from the network.
     Deliver,
-    /// The network lost a message of `from` to `to`.
+    /// The network lost a message from `from` to `to`.
     Lose,
 }
 
 impl MessageEvent {
-    /// Whether it hands something to the network that may arrive.
+    /// Returns `true` if the event puts something on the network that may later arrive.
     pub fn is_departure(self) -> bool {
         matches!(self, MessageEvent::Connect | MessageEvent::Send)
     }
 }
 
-/// One entry of the record.
+/// An entry in the message log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Message {
-    /// Simulated time, nanoseconds since the start of the run.
+    /// The simulated time in nanoseconds since the start of the run.
     pub time_ns: u64,
-    /// The sender, as a position in [`MessageLog::hosts`].
+    /// The sender, as an index into [`MessageLog::hosts`].
     pub from: u16,
-    /// The receiver, likewise.
+    /// The receiver, as an index into [`MessageLog::hosts`].
     pub to: u16,
-    /// The connecting side's port, which names the connection (0 while it is being opened).
+    /// The port of the host that opened the connection, which identifies the connection. It is 0 for a connection
+    /// attempt.
     pub port: u16,
-    /// Whether the sender is the one who opened the connection: two hosts may each open one from the same port.
+    /// Whether the sender opened the connection. This is needed because two hosts can connect to each other from the
+    /// same port number.
     pub dialled: bool,
-    /// What happened.
+    /// The kind of event.
     pub what: MessageEvent,
-    /// Payload bytes (0 for [`MessageEvent::Connect`]).
+    /// The payload size, which is 0 for [`MessageEvent::Connect`].
     pub size_bytes: u32,
 }
 
-/// A connection, as its sender names it.
+/// Identifies a connection from the sender's point of view.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Connection {
     /// See [`Message::port`].
@@ -60,21 +62,21 @@ pub(crate) struct Connection {
     pub(crate) is_initiator: bool,
 }
 
-/// All that crossed the network of a run, in the order in which it happened.
+/// All network events of a run, in chronological order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MessageLog {
     /// The names of the hosts.
     pub hosts: Vec<Arc<str>>,
-    /// The entries.
+    /// The log entries.
     pub messages: Vec<Message>,
 }
 
-/// Writes the [`MessageLog`], and beside it what the messages say; clones write the same.
+/// Records the [`MessageLog`] and the message payloads. Clones write to the same log.
 #[derive(Clone, Debug, Default)]
 pub struct Recorder(Arc<Mutex<(MessageLog, MessageContents)>>);
 
 impl Recorder {
-    /// Notes one entry, at the present simulated time.
+    /// Records an event at the current simulated time.
     pub(crate) fn record(
         &self,
         from: &Arc<str>,
@@ -86,7 +88,8 @@ impl Recorder {
         self.record_at(now(), from, to, connection, event, bytes);
     }
 
-    /// The same for what happens between two steps of the simulation, at a time that is not before that of the last entry.
+    /// Records an event that happens between two simulation steps. `time` must not be earlier than the time of the last
+    /// entry.
     pub(crate) fn record_at(
         &self,
         time: Duration,
@@ -108,28 +111,28 @@ impl Recorder {
         }
     }
 
-    /// Keeps all bytes of the last entry, and not only their beginning.
+    /// Stores the full payload of the last entry, rather than only its prefix.
     pub(crate) fn store_full_payload(&self, bytes: &[u8]) {
         let (log, contents) = &mut *self.0.lock().expect("the mutex is not poisoned");
         contents.store_full_payload(log.messages.len() - 1, bytes);
     }
 
-    /// Takes the log out; what follows goes into a new one.
+    /// Returns the log and replaces it with an empty log.
     pub fn take(&self) -> MessageLog {
         self.take_with_contents().0
     }
 
-    /// The same, with what the messages say.
+    /// Like [`Recorder::take`], but also returns the message payloads.
     pub fn take_with_contents(&self) -> (MessageLog, MessageContents) {
         std::mem::take(&mut self.0.lock().expect("the mutex is not poisoned"))
     }
 
-    /// How many entries there are.
+    /// Returns the number of log entries.
     pub fn len(&self) -> usize {
         self.0.lock().expect("the mutex is not poisoned").0.messages.len()
     }
 
-    /// Whether nothing was noted.
+    /// Returns `true` if the log has no entries.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
@@ -145,7 +148,7 @@ impl MessageLog {
     }
 }
 
-/// Simulated time since the start of the run; zero outside a simulation.
+/// Returns the simulated time since the start of the run, or zero outside a simulation.
 pub fn now() -> Duration {
     turmoil::sim_elapsed().unwrap_or_default()
 }

@@ -1,7 +1,7 @@
-//! What a message says, in a line that a person reads: `store ixFMSg, value …/13/553, version 4`.
+//! Formats a message as one human-readable line, such as `store ixFMSg, value …/13/553, version 4`.
 //!
-//! Nothing is known here of any protocol but its form: frames of JSON between nodes, objects of JSON, HTTP, and the protocol of
-//! Redis. Whatever has another form has no text.
+//! This module understands only wire formats, not the protocols built on them. It supports JSON frames between nodes,
+//! plain JSON objects, HTTP and the Redis protocol.
 
 use serde_json::{Map, Value};
 
@@ -9,10 +9,10 @@ use super::frame::{self, HEADER_BYTES};
 #[doc(hidden)]
 pub use crate::compat::in_net_message_text::*;
 
-/// What is between several messages that were sent as one.
+/// The separator between messages that were sent in a single write.
 const SEPARATOR: &str = " · ";
 
-/// The text of a message, of which the end may be missing; `None` where its form is not known.
+/// Formats a message, which may be truncated. Returns `None` if the wire format is not recognized.
 pub fn format_message(bytes: &[u8]) -> Option<String> {
     format_frames(bytes).or_else(|| format_redis(bytes)).or_else(|| format_http(bytes)).or_else(|| format_json(bytes))
 }
@@ -33,7 +33,7 @@ fn format_frames(mut bytes: &[u8]) -> Option<String> {
     (!texts.is_empty()).then(|| texts.join(SEPARATOR))
 }
 
-/// What a frame on a link between nodes carries, without the number by which a reply finds its request.
+/// Formats the payload of a frame between nodes, omitting the request ID.
 fn format_frame(frame: &Value) -> String {
     let payload = frame.as_object().and_then(|fields| fields.iter().next());
     match payload.map(|(name, payload)| (name.as_str(), payload)) {
@@ -45,7 +45,7 @@ fn format_frame(frame: &Value) -> String {
     }
 }
 
-/// A value without the marks that only a program needs.
+/// Formats a JSON value without quotes, brackets or braces.
 fn format_value(value: &Value) -> String {
     match value {
         Value::Null => "nothing".to_owned(),
@@ -59,7 +59,7 @@ fn format_value(value: &Value) -> String {
     }
 }
 
-/// A variant of a message with what it holds, or the fields of a record.
+/// Formats an enum variant and its contents, or the fields of a struct.
 fn format_object(fields: &Map<String, Value>) -> String {
     let mut texts = fields.iter().map(|(name, value)| format!("{} {}", identifier_to_words(name), format_value(value)));
     match texts.next() {
@@ -68,7 +68,7 @@ fn format_object(fields: &Map<String, Value>) -> String {
     }
 }
 
-/// A url without what all urls of a run have in common; the name of a variant in small letters.
+/// Formats a string. A URL is shortened to its path, and an embedded Redis command is decoded.
 fn format_string(text: &str) -> String {
     if text.starts_with('*')
         && let Some(command) = format_redis(text.as_bytes())
@@ -82,9 +82,10 @@ fn format_string(text: &str) -> String {
     }
 }
 
-/// `AppendEntries` as `append entries`, `last_term` as `last term`; any other word as it is.
+/// Converts an identifier to lowercase words: `AppendEntries` becomes `append entries`, and `last_term` becomes
+/// `last term`.
 fn identifier_to_words(name: &str) -> String {
-    // messages have kept the name that incarnations had in version 0.1.0
+    // The wire format calls the incarnation `life`, for compatibility with version 0.1.0.
     if name == "life" {
         return "incarnation".to_owned();
     }
@@ -99,7 +100,7 @@ fn identifier_to_words(name: &str) -> String {
     text
 }
 
-/// The beginning of a frame that is longer than what was kept of it: as much as can be read.
+/// Formats as much as possible of a frame whose body was truncated.
 fn format_truncated_frame(body: &[u8]) -> String {
     let body = String::from_utf8_lossy(body);
     let end_offsets =
@@ -108,10 +109,10 @@ fn format_truncated_frame(body: &[u8]) -> String {
     value.map_or_else(|| "…".to_owned(), |value| format!("{}…", format_frame(&value)))
 }
 
-/// So many places are tried at which the beginning of a frame may end.
+/// The maximum number of end offsets to try when parsing a truncated frame.
 const MAX_PARSE_ATTEMPTS: usize = 8;
 
-/// The beginning of a JSON text, with an end to all that is open in it.
+/// Completes a JSON prefix by closing any open string, array and object.
 fn close_json_prefix(prefix: &str) -> String {
     let (mut closing_brackets, mut in_string, mut is_escaped) = (Vec::new(), false, false);
     for ch in prefix.chars() {
@@ -130,7 +131,7 @@ fn close_json_prefix(prefix: &str) -> String {
     format!("{prefix}{closing_quote}{}", closing_brackets.iter().rev().collect::<String>())
 }
 
-/// An object of JSON, as whoever wrote it knows it.
+/// Returns a JSON object verbatim, followed by an ellipsis if it is truncated.
 fn format_json(bytes: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(bytes);
     let text = text.trim_end();

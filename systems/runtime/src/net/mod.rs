@@ -1,21 +1,21 @@
-//! The network as nodes and clients see it: they name neither turmoil's nor tokio's sockets, but these.
+//! The network API for nodes and clients, which use it instead of turmoil's or tokio's sockets.
 //!
-//! The same node code runs in the simulation and, with [`Net::real`], on the sockets of this machine. Another simulated network
-//! could take turmoil's place here.
+//! The same node code runs in a simulation and, with [`Net::real`], on the host machine's sockets. This layer also
+//! allows turmoil to be replaced by another simulator.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`conditions`] | how links lose, double, reorder, damage or queue single messages |
-//! | [`traffic`] | what nodes say to one another, by its kind |
-//! | [`message_log`], [`contents`], [`message_text`] | the record of every send and delivery, and what the messages say |
-//! | [`peers`] | links between the nodes of a system: requests, replies, one-way messages, several at a time |
-//! | [`datagram`] | messages without connections |
-//! | [`packets`] | packets of real programs, which have connections of their own |
-//! | [`rpc`] | requests and replies on a port of one's own, one at a time, for nodes and clients |
-//! | [`http`], [`http_client`], [`json`] | HTTP on both sides, a client that is shared, and JSON over it |
-//! | [`call`] | what may be concluded from a request that was not answered |
-//! | `frame` | how a value is written where bytes may be cut short or damaged |
-//! | `socket` | turmoil's sockets in a simulation, tokio's on a real machine |
+//! | [`conditions`] | Message loss, duplication, reordering, corruption and queuing on links |
+//! | [`traffic`] | Messages between nodes, classified by kind |
+//! | [`message_log`], [`contents`], [`message_text`] | The log of every send and delivery, and the message payloads |
+//! | [`peers`] | Links between a system's nodes, with concurrent requests and one-way messages |
+//! | [`datagram`] | Connectionless messages |
+//! | [`packets`] | Packets from real programs, which manage their own connections |
+//! | [`rpc`] | Sequential requests on a dedicated port, for nodes and clients |
+//! | [`http`], [`http_client`], [`json`] | An HTTP server and client, a shareable client, and JSON helpers |
+//! | [`call`] | Errors that state whether a failed request took effect |
+//! | `frame` | A frame format that detects truncation and corruption |
+//! | `socket` | turmoil's sockets in a simulation, and tokio's sockets on a real machine |
 
 pub mod call;
 #[doc(hidden)]
@@ -55,15 +55,15 @@ use crate::net::conditions::{DeliveryOutcome, LinkConditions, RETRANSMISSION_TIM
 use crate::net::message_log::{Connection, MessageEvent, Recorder};
 use socket::{Acceptor, Socket};
 
-/// The address of each host's port on real sockets.
+/// Maps each host and port to a real socket address.
 pub type AddressBook = BTreeMap<(Arc<str>, u16), SocketAddr>;
 
-/// A host's access to the network.
+/// A host's handle to the network.
 #[derive(Clone, Debug)]
 pub struct Net {
     local_host: Arc<str>,
     backend: Backend,
-    /// What a browser is shown that opens the address of a node.
+    /// The text that the node's HTTP server returns for `/`.
     index_page: Option<Arc<str>>,
 }
 
@@ -74,32 +74,33 @@ enum Backend {
 }
 
 impl Net {
-    /// The simulated network as the host `local_host` sees it; all that it sends is noted by `recorder`, under the
-    /// conditions of `links`.
+    /// Creates a handle to the simulated network for the host `local_host`. `recorder` logs all traffic, and `links`
+    /// determines the faults.
     #[doc(hidden)]
     pub fn simulated(local_host: Arc<str>, recorder: Recorder, links: LinkConditions) -> Net {
         Net { local_host, backend: Backend::Simulated { recorder, links }, index_page: None }
     }
 
-    /// The real network as the host `local_host` sees it, with every port of every host at its address in the book.
+    /// Creates a handle to the real network for the host `local_host`. `address_book` must contain the address of each
+    /// port on each host.
     #[doc(hidden)]
     pub fn real(local_host: Arc<str>, address_book: Arc<AddressBook>) -> Net {
         Net { local_host, backend: Backend::Real(address_book), index_page: None }
     }
 
-    /// The same, with a text for browsers that open the address of the host's HTTP server.
+    /// Sets the text that the host's HTTP server returns for `/`.
     #[must_use]
     #[doc(hidden)]
     pub fn with_page(self, page: &str) -> Net {
         Net { index_page: Some(page.into()), ..self }
     }
 
-    /// Whether its sockets are those of this machine.
+    /// Returns `true` if this handle uses real sockets.
     fn is_real(&self) -> bool {
         matches!(self.backend, Backend::Real(_))
     }
 
-    /// The host whose access it is.
+    /// Returns the name of the local host.
     pub fn host(&self) -> &Arc<str> {
         &self.local_host
     }
@@ -115,7 +116,7 @@ impl Net {
         Ok(Listener { acceptor, net: self.clone() })
     }
 
-    /// Opens a connection to `port` of `host`. Nothing was sent when this is an `Err`.
+    /// Opens a connection to `port` on `host`. An error guarantees that no data was sent.
     pub async fn connect(&self, host: &Arc<str>, port: u16, timeout: Duration) -> Result<Stream, CallError> {
         self.record_event(
             &self.local_host,
@@ -153,7 +154,7 @@ impl Net {
         }
     }
 
-    /// Takes its place on the link to `to`.
+    /// Adds a segment to the queue of the link to `to`, and returns the segment's state.
     fn enqueue(&self, to: &str, size_bytes: usize) -> SegmentState {
         let Backend::Simulated { links, .. } = &self.backend else { return SegmentState::Ready };
         match links.enqueue(&self.local_host, to, size_bytes, message_log::now()) {
@@ -183,21 +184,21 @@ fn lookup_address(address_book: &AddressBook, host: &Arc<str>, port: u16) -> io:
     address.ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, format!("no address for port {port} of {host}")))
 }
 
-/// Where connections come in.
+/// A socket that accepts incoming connections.
 pub struct Listener {
     acceptor: Acceptor,
     net: Net,
 }
 
 impl Listener {
-    /// The next connection.
+    /// Waits for the next connection.
     pub async fn accept(&self) -> io::Result<Stream> {
         let (socket, port, peer) = self.acceptor.accept().await?;
         Ok(Stream::new(socket, Connection { port, is_initiator: false }, peer, self.net.clone()))
     }
 }
 
-/// A connection: bytes in order while it lives, no promise of delivery.
+/// A connection that delivers bytes in order while it is open, with no guarantee of delivery.
 #[derive(Debug)]
 pub struct Stream {
     socket: Socket,
@@ -205,24 +206,25 @@ pub struct Stream {
     peer: Arc<str>,
     net: Net,
     segment_state: SegmentState,
-    /// What is sent here are frames, each with a fate of its own.
+    /// Whether the stream carries frames. If so, faults apply to each frame instead of each segment.
     is_framed: bool,
 }
 
-/// What the link does to the next segment that is written.
+/// The state of the next segment to be written.
 #[derive(Debug)]
 enum SegmentState {
-    /// It was not drawn yet.
+    /// No fault has been chosen for the segment yet.
     Undecided,
-    /// TCP sends it when this time is over.
+    /// The segment was lost, and TCP retransmits it when the timer fires.
     AwaitingRetransmission(Pin<Box<Sleep>>),
-    /// Others are before it on a narrow link, until then; it looks now and again whether the link is still narrow.
+    /// The segment is queued on a bandwidth-limited link until the given time. The timer periodically rechecks whether
+    /// the limit still applies.
     Queued(Duration, Pin<Box<Sleep>>),
-    /// It goes out now.
+    /// The segment can be sent now.
     Ready,
 }
 
-/// How often a segment that queues looks up.
+/// The interval at which a queued segment rechecks the link's bandwidth limit.
 const QUEUE_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 impl Stream {
@@ -230,23 +232,23 @@ impl Stream {
         Stream { socket, connection, peer, net, segment_state: SegmentState::Undecided, is_framed: false }
     }
 
-    /// The host at the other end.
+    /// Returns the name of the remote host.
     pub fn peer(&self) -> &Arc<str> {
         &self.peer
     }
 
-    /// The port of the side that opened the connection.
+    /// Returns the port of the host that opened the connection.
     pub fn port(&self) -> u16 {
         self.connection.port
     }
 
-    /// Exempts the stream from faults of single segments: its user draws the fate of every message.
+    /// Disables per-segment faults on the stream. The caller must instead choose an outcome for each frame.
     pub(crate) fn into_framed(mut self) -> Stream {
         self.is_framed = true;
         self
     }
 
-    /// Draws what happens to each frame that is sent on it.
+    /// Returns a function that randomly chooses and records the outcome for each frame sent on this stream.
     pub(crate) fn outcome_sampler(&self) -> impl Fn(&[u8]) -> DeliveryOutcome + 'static {
         let (net, peer, connection) = (self.net.clone(), self.peer.clone(), self.connection);
         move |frame| {
@@ -260,7 +262,7 @@ impl Stream {
         }
     }
 
-    /// Ready when the link takes the next segment, of so many bytes.
+    /// Polls until the link can accept the next segment of `size_bytes` bytes.
     fn poll_link(&mut self, cx: &mut Context<'_>, size_bytes: usize) -> Poll<()> {
         loop {
             self.segment_state = match &mut self.segment_state {

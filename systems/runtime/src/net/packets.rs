@@ -1,5 +1,5 @@
-//! Packets that no simulated socket carries: those of real programs, whose connections are their own. Links do to them what they do to
-//! all others, and the record shows them.
+//! Packets from real programs, which manage their own connections instead of using simulated sockets. These packets are
+//! subject to the same link faults as other traffic and appear in the message log.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -10,22 +10,22 @@ use super::datagram::REORDER_DELAY;
 use super::message_log::{Connection, MessageEvent};
 use super::{Backend, Net};
 
-/// How what is sent on a link passes in one direction.
+/// The state of one direction of a link.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Passage {
-    /// It arrives.
+    /// Packets are delivered.
     #[default]
     Free,
-    /// It waits until the link is healed.
+    /// Packets are held until the link is healed.
     Held,
-    /// It is lost.
+    /// Packets are dropped.
     Cut,
 }
 
-/// The sender and the receiver.
+/// A directed link, as a `(sender, receiver)` pair.
 type Link = (String, String);
 
-/// The passages of a run with what they add to the latency, by sender and receiver; clones are the same.
+/// The state and additional latency of each link in a run. Clones share the same map.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LinkStates(Arc<Mutex<BTreeMap<Link, (Passage, Duration)>>>);
 
@@ -44,20 +44,21 @@ impl LinkStates {
     }
 }
 
-/// What a host sends to another one.
+/// A packet from one host to another.
 #[derive(Clone, Copy, Debug)]
 pub struct Packet<'a> {
-    /// The host that sends it.
+    /// The sending host.
     pub from: &'a Arc<str>,
-    /// The host that gets it.
+    /// The receiving host.
     pub to: &'a Arc<str>,
-    /// The port of the side that opened the connection, and whether that is the sender; `None` for what opens one.
+    /// The port of the host that opened the connection, and whether that host is the sender. `None` for a packet that
+    /// opens a connection.
     pub connection: Option<(u16, bool)>,
-    /// What it says.
+    /// The payload.
     pub bytes: &'a [u8],
-    /// Nobody sends it again.
+    /// Whether the packet is a datagram, which is never retransmitted.
     pub is_datagram: bool,
-    /// It was lost before, and is sent again.
+    /// Whether the packet is a retransmission of a lost packet.
     pub is_repeated: bool,
 }
 
@@ -71,7 +72,7 @@ impl Packet<'_> {
 }
 
 impl Net {
-    /// How packets pass now from one host to another.
+    /// Returns the current state of the link from `from` to `to`.
     pub fn link_state(&self, from: &str, to: &str) -> Passage {
         match &self.backend {
             Backend::Simulated { links, .. } => links.link_states().get(from, to).0,
@@ -79,13 +80,14 @@ impl Net {
         }
     }
 
-    /// Whether bytes from one host to another queue now, since the link carries few a second.
+    /// Returns `true` if the link from `from` to `to` currently has a bandwidth limit.
     pub fn is_throttled(&self, from: &str, to: &str) -> bool {
         matches!(&self.backend, Backend::Simulated { links, .. } if links.is_throttled(from, to))
     }
 
-    /// Sends a packet over a link of this latency, at this time of the run: how long it takes, once for each copy that arrives. One that
-    /// belongs to a connection and is lost should be sent again.
+    /// Sends a packet at simulated time `now` over a link with the given latency. Returns the transit time of each copy
+    /// that arrives, or an empty list if the packet is lost. The caller should retransmit a lost packet that belongs to
+    /// a connection.
     pub fn send_packet(&self, now: Duration, packet: &Packet<'_>, latency: Duration) -> Vec<Duration> {
         let Backend::Simulated { recorder, links } = &self.backend else { return vec![latency] };
         let Packet { from, to, bytes, .. } = *packet;
@@ -97,7 +99,7 @@ impl Net {
             DeliveryOutcome::Delivered
         };
         let is_lost = matches!(outcome, DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_));
-        // What a connection sends again was sent once, and arrives late.
+        // Retransmissions are not logged, so the log shows a single send with a late delivery.
         if !packet.is_repeated && (packet.connection.is_none() || packet.is_datagram || !bytes.is_empty()) {
             let event = if is_lost && packet.is_datagram { MessageEvent::Lose } else { MessageEvent::Send };
             let (connection, event) = packet.log_entry(event);
@@ -121,14 +123,14 @@ impl Net {
         }
     }
 
-    /// Lets faults that wait for a message between nodes aim at this one.
+    /// Makes the packet visible to faults that are triggered by a message between nodes.
     pub fn expose_to_faults(&self, packet: &Packet<'_>) {
         if let Backend::Simulated { links, .. } = &self.backend {
             links.traffic().record_packet(packet.from, packet.to, packet.bytes.len());
         }
     }
 
-    /// Notes that a packet arrived.
+    /// Records the delivery of a packet in the message log.
     pub fn record_packet_arrival(&self, now: Duration, packet: &Packet<'_>) {
         if let Backend::Simulated { recorder, .. } = &self.backend
             && let Some((port, is_initiator)) = packet.connection

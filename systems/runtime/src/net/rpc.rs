@@ -1,5 +1,7 @@
-//! Requests and replies in a protocol of one's own: values that serde can write, one frame each, on a port of one's own. A connection
-//! carries one request at a time. Links between the nodes of a system, which carry several and know who asks, are
+//! Simple RPC on a dedicated port. Each request and reply is a serde value in one frame, and a connection carries one
+//! request at a time.
+//!
+//! For links between a system's nodes, which support concurrent requests and identify the sender, see
 //! [`crate::net::peers`].
 
 use std::collections::BTreeMap;
@@ -39,7 +41,7 @@ where
     loop {
         let (mut connection, handler) = (FramedConnection::new(listener.accept().await?), handler.clone());
         spawn(async move {
-            // An error is the end of the connection: whoever asked opens another.
+            // Any error closes the connection, and the client then reconnects.
             while let Ok(request) = connection.read().await
                 && connection.write(&handler(request).await).await.is_ok()
             {}
@@ -47,7 +49,7 @@ where
     }
 }
 
-/// Asks nodes on one port, one request at a time, on one connection to each, which is opened anew after any failure.
+/// An RPC client that sends one request at a time. It keeps one connection per node and reconnects after any failure.
 #[derive(Debug)]
 pub struct Caller<Q, R> {
     net: Net,
@@ -58,12 +60,13 @@ pub struct Caller<Q, R> {
 }
 
 impl<Q: Serialize, R: DeserializeOwned> Caller<Q, R> {
-    /// A caller whose calls take at most `timeout`.
+    /// Creates a client for `port` whose calls time out after `timeout`.
     pub fn new(net: Net, port: u16, timeout: Duration) -> Caller<Q, R> {
         Caller { net, port, timeout, connections: BTreeMap::new(), types: PhantomData }
     }
 
-    /// Asks `node` and awaits its reply. `NotSent` means that it can't have seen the request; `Lost`, that it may have, or may yet.
+    /// Sends a request to `node` and waits for the reply. A `NotSent` error means that the node cannot have received
+    /// the request. A `Lost` error means that the node may have received it or may still receive it.
     pub async fn call(&mut self, node: &Arc<str>, request: &Q) -> Result<R, CallError> {
         let started = tokio::time::Instant::now();
         let mut connection = match self.connections.remove(node) {
@@ -85,7 +88,7 @@ impl<Q: Serialize, R: DeserializeOwned> Caller<Q, R> {
     }
 }
 
-/// A connection, and what came in on it and was not read yet.
+/// A connection with a buffer for received bytes that have not been decoded yet.
 #[derive(Debug)]
 struct FramedConnection {
     stream: Stream,
@@ -114,7 +117,7 @@ impl FramedConnection {
                         return Err(std::io::ErrorKind::UnexpectedEof.into());
                     }
                 }
-                // Answers belong to requests by their order: after one that can't be read, none can be distinguished from the next.
+                // Replies are matched to requests by order, so an unreadable frame makes the connection unusable.
                 DecodeResult::CorruptBody(_) | DecodeResult::CorruptHeader => {
                     return Err(std::io::ErrorKind::InvalidData.into());
                 }

@@ -1,4 +1,4 @@
-//! The sockets under the seam: turmoil's in a simulation, tokio's on a real machine.
+//! A common interface for turmoil's sockets in a simulation and tokio's sockets on a real machine.
 
 use std::io;
 use std::net::SocketAddr;
@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-/// Between two tries to take a connection when the machine refuses.
+/// The delay before retrying after `accept` fails.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// A connected socket.
@@ -26,14 +26,14 @@ pub(super) enum Acceptor {
 }
 
 impl Socket {
-    /// Connects inside the simulation; with the port of this side.
+    /// Connects to a simulated host. Returns the socket and its local port.
     pub(super) async fn connect_simulated(host: &str, port: u16) -> io::Result<(Socket, u16)> {
         let stream = turmoil::net::TcpStream::connect((host, port)).await?;
         let port = stream.local_addr().map_or(0, |address| address.port());
         Ok((Socket::Simulated(stream), port))
     }
 
-    /// Connects to a real address; with the port of this side.
+    /// Connects to a real address. Returns the socket and its local port.
     pub(super) async fn connect_real(address: SocketAddr) -> io::Result<(Socket, u16)> {
         let stream = tokio::net::TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
@@ -51,7 +51,7 @@ impl Acceptor {
         tokio::net::TcpListener::bind(address).await.map(Acceptor::Real)
     }
 
-    /// The next connection, with the other side's port and name.
+    /// Accepts the next connection. Returns the socket, the peer's port and the peer's name.
     pub(super) async fn accept(&self) -> io::Result<(Socket, u16, Arc<str>)> {
         match self {
             Acceptor::Simulated(listener) => {
@@ -68,8 +68,8 @@ impl Acceptor {
     }
 }
 
-/// The next connection. One that broke before it was taken, or a machine that has no descriptors left for a while, is no
-/// reason to end.
+/// Accepts the next connection, retrying after errors. An aborted connection or a temporary shortage of file
+/// descriptors must not stop the server.
 async fn accept_with_retry(listener: &tokio::net::TcpListener) -> (tokio::net::TcpStream, SocketAddr) {
     loop {
         match listener.accept().await {

@@ -1,8 +1,10 @@
-//! What nodes say to one another, by its kind: so that a fault can come between two steps of a protocol of which it knows nothing.
+//! Classifies messages between nodes by kind, so that a fault can be injected between two steps of a protocol without
+//! knowing the protocol.
 //!
-//! The kind of a message is the names in it: `Ask`, `Prepare` in a commit protocol, `Ask`, `Consensus`, `Vote` in an election; of
-//! what is sent to Redis the commands. Most messages are of two or three kinds, and what is rare is where a protocol is in the middle
-//! of something. So who asks for a message to hit gets one of the kinds that were hit least.
+//! A message's kind is the list of variant names that it contains, such as `Ask`, `Prepare` in a commit protocol or
+//! `Ask`, `Consensus`, `Vote` in an election. For messages to Redis, the kind is the list of commands. Most messages
+//! belong to two or three common kinds, while rare kinds indicate that a protocol is in the middle of an operation.
+//! Faults therefore prefer the kinds that have been targeted least often.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,23 +13,23 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use super::frame::HEADER_BYTES;
 use crate::node::REDIS;
 
-/// So many names make a kind, and are looked for in so many bytes.
+/// The maximum number of names in a message kind, and the number of leading bytes that are searched for them.
 const MAX_NAMES_PER_KIND: usize = 4;
 const MAX_SCAN_BYTES: usize = 300;
 
-/// What crosses the links; clones are the same.
+/// Tracks recent messages so that faults can target them. Clones share the same state.
 #[derive(Clone, Debug, Default)]
 pub struct Traffic {
-    /// Whether anybody wants to know: what nobody looks at costs nothing.
+    /// Whether tracking is enabled. Messages are not classified until a fault needs them.
     is_tracking: Arc<AtomicBool>,
     state: Arc<Mutex<State>>,
 }
 
 #[derive(Debug, Default)]
 struct State {
-    /// How often a message of each kind that was seen was hit.
+    /// The number of times that faults have targeted each known message kind.
     target_counts: BTreeMap<u32, u64>,
-    /// What was sent since the last look.
+    /// The messages sent since the last call to [`Traffic::reset_recent_messages`].
     recent_messages: Vec<SentMessage>,
 }
 
@@ -39,12 +41,13 @@ struct SentMessage {
 }
 
 impl Traffic {
-    /// A message that was just sent, of a kind that was hit no more often than others: its sender and its receiver.
+    /// Returns the sender and receiver of the recent message whose kind has been targeted least often. Returns `None`
+    /// if there is no recent message, or if that kind has been targeted more often than average.
     pub fn least_targeted_message(&self) -> Option<(String, String)> {
         self.state().least_targeted_message().map(|message| (message.from.to_string(), message.to.to_string()))
     }
 
-    /// The message of [`Traffic::least_targeted_message`] is hit.
+    /// Records that a fault targeted the message returned by [`Traffic::least_targeted_message`].
     pub fn mark_targeted(&self) {
         let mut state = self.state();
         if let Some(kind) = state.least_targeted_message().map(|message| message.kind) {
@@ -52,13 +55,13 @@ impl Traffic {
         }
     }
 
-    /// What was sent so far is old; from now on what is sent is noted.
+    /// Clears the list of recent messages and enables tracking.
     pub fn reset_recent_messages(&self) {
         self.is_tracking.store(true, Ordering::Relaxed);
         self.state().recent_messages.clear();
     }
 
-    /// Notes a frame.
+    /// Records a frame, if tracking is enabled.
     pub(crate) fn record_frame(&self, from: &Arc<str>, to: &Arc<str>, frame: &[u8]) {
         if self.is_tracking.load(Ordering::Relaxed) {
             let body = &frame[HEADER_BYTES.min(frame.len())..frame.len().min(MAX_SCAN_BYTES)];
@@ -66,8 +69,8 @@ impl Traffic {
         }
     }
 
-    /// Notes a segment of a stream without frames, if there are commands to Redis in it. What goes to a client may look like one: the
-    /// code of a link can be six capital letters.
+    /// Records a segment of an unframed stream if it contains commands and is addressed to Redis. The receiver is
+    /// checked because a response to a client can look like a command: a short link's code can be six capital letters.
     pub(crate) fn record_segment(&self, from: &Arc<str>, to: &Arc<str>, segment: &[u8]) {
         if **to == *REDIS && self.is_tracking.load(Ordering::Relaxed) {
             let commands = extract_redis_commands(&segment[..segment.len().min(MAX_SCAN_BYTES)]);
@@ -77,8 +80,8 @@ impl Traffic {
         }
     }
 
-    /// Notes a packet from the program of one node to that of another. Its protocol is not known: packets of about the same size are of
-    /// one kind.
+    /// Records a packet between two real programs. Their protocol is unknown, so packets of similar size count as the
+    /// same kind.
     pub(crate) fn record_packet(&self, from: &Arc<str>, to: &Arc<str>, size_bytes: usize) {
         if self.is_tracking.load(Ordering::Relaxed)
             && let Some(size_bucket) = size_bytes.saturating_pow(2).checked_ilog2()
@@ -112,7 +115,8 @@ impl State {
     }
 }
 
-/// The names in a frame's JSON: keys of letters that begin with a capital one. Other texts may be anything.
+/// Extracts the variant names from a frame's JSON, meaning the alphabetic keys that start with a capital letter. String
+/// values are ignored, because they can contain arbitrary data.
 fn extract_variant_names(body: &[u8]) -> Vec<&[u8]> {
     let quoted: Vec<&[u8]> = body.split(|byte| *byte == b'"').collect();
     let keys = quoted.windows(2).skip(1).step_by(2).filter(|pair| pair[1].starts_with(b":")).map(|pair| pair[0]);
@@ -121,7 +125,7 @@ fn extract_variant_names(body: &[u8]) -> Vec<&[u8]> {
     keys.filter(is_name).take(MAX_NAMES_PER_KIND).collect()
 }
 
-/// The commands to Redis in a segment: lines of capital letters.
+/// Extracts the Redis commands from a segment, meaning the lines that consist of capital letters.
 fn extract_redis_commands(segment: &[u8]) -> Vec<&[u8]> {
     let lines = segment.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end);
     lines.filter(|line| line.len() > 1 && line.iter().all(u8::is_ascii_uppercase)).take(MAX_NAMES_PER_KIND).collect()

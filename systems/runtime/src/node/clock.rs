@@ -1,28 +1,28 @@
-//! A node's wall clock, which may be wrong: it can be set ahead or back, and run fast or slow.
+//! A node's wall clock, which is subject to clock skew: it can jump forward or backward, and it can drift.
 //!
-//! Timers are not skewed: like a real machine's, they run on a monotonic clock that nobody sets.
+//! Timers are not affected by skew. As on a real machine, they use a monotonic clock.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crate::net::message_log;
 
-/// The wall clock of one machine; clones are the same clock.
+/// The wall clock of one machine. Clones share the same skew.
 #[derive(Clone, Debug)]
 pub struct Clock {
-    /// The true time.
+    /// Returns the true time.
     time_source: fn() -> Duration,
     skew: Arc<Mutex<Skew>>,
 }
 
-/// A clock in the simulation.
+/// Creates a clock that follows simulated time.
 impl Default for Clock {
     fn default() -> Clock {
         Clock::from_time_source(|| START + message_log::now())
     }
 }
 
-/// How wrong a clock is.
+/// A clock's offset from the true time, and its drift rate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Skew {
     offset_ns: i128,
@@ -30,18 +30,18 @@ struct Skew {
     drifting_since_ns: i128,
 }
 
-/// What right clocks show when a run starts: far enough from zero that a clock can be set back.
+/// The time that an unskewed clock shows at the start of a run. It is far enough from zero that a clock can jump
+/// backward.
 pub const START: Duration = Duration::from_secs(1_000_000);
 
 impl Clock {
-    /// A clock that is right as long as nobody sets it: it reads `time_source`, time since an epoch that all machines
-    /// share.
+    /// Creates a clock without skew. `time_source` returns the true time since an epoch that all machines share.
     #[doc(hidden)]
     pub fn from_time_source(time_source: fn() -> Duration) -> Clock {
         Clock { time_source, skew: Arc::default() }
     }
 
-    /// What the clock shows: time since an epoch that all machines share.
+    /// Returns the clock's time, including skew, since the epoch that all machines share.
     pub fn now(&self) -> Duration {
         let skew = *self.skew();
         let now_ns = self.true_ns();
@@ -50,31 +50,33 @@ impl Clock {
         Duration::from_nanos(u64::try_from(skewed_ns.max(0)).unwrap_or(u64::MAX))
     }
 
-    /// How far the clock is ahead of the true time; negative if it is behind.
+    /// Returns how far the clock is ahead of the true time. The value is negative if the clock is behind.
     #[doc(hidden)]
     pub fn ahead_ms(&self) -> i64 {
         let skew_ns = as_ns(self.now()) - self.true_ns();
         i64::try_from(skew_ns / 1_000_000).unwrap_or(i64::MAX)
     }
 
-    /// Sets the clock ahead by `ms`, or back if that is negative.
+    /// Moves the clock forward by `ms` milliseconds, or backward if `ms` is negative.
     #[doc(hidden)]
     pub fn jump(&self, ms: i64) {
         self.skew().offset_ns += i128::from(ms) * 1_000_000;
     }
 
-    /// Makes a simulated clock gain `ppm` microseconds every second from `now` on, in simulated time; negative makes it lose
-    /// them. The time is given, because between two steps of a simulation nobody can ask for it.
+    /// Makes a simulated clock gain `ppm` microseconds per second, starting at simulated time `now`. A negative rate
+    /// makes the clock lose time. The caller passes `now` because simulated time cannot be read between simulation
+    /// steps.
     #[doc(hidden)]
     pub fn drift(&self, ppm: i64, now: Duration) {
         let mut skew = self.skew();
         let now_ns = as_ns(START + now);
+        // Fold the drift accumulated at the old rate into the offset, so that the clock does not jump.
         skew.offset_ns += (now_ns - skew.drifting_since_ns) * i128::from(skew.drift_ppm) / 1_000_000;
         skew.drifting_since_ns = now_ns;
         skew.drift_ppm = ppm;
     }
 
-    /// Sets the clock right, as a time server does.
+    /// Removes all skew, as synchronizing with a time server would.
     #[doc(hidden)]
     pub fn reset_skew(&self) {
         *self.skew() = Skew::default();

@@ -1,4 +1,5 @@
-//! Labelled streams of randomness: the same seed and label give the same dice, whatever else is drawn.
+//! Labeled random number generators. The same seed and label always produce the same sequence, regardless of how other
+//! generators are used.
 
 #[doc(hidden)]
 pub use crate::compat::in_node_dice::*;
@@ -6,7 +7,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::SeedableRng;
 use sha2::{Digest, Sha256};
 
-/// The stream of `seed` that `label` names.
+/// Creates an independent RNG from `seed` and `label`.
 pub fn labeled_rng(seed: u64, label: &str) -> ChaCha8Rng {
     let mut hash = Sha256::new();
     hash.update(seed.to_le_bytes());

@@ -1,8 +1,8 @@
-//! Fail-stop: a node whose disk has failed ends, and answers nobody any more, since nobody knows what of its promises is
-//! durable. Whoever starts it again reads what is.
+//! Fail-stop handling for disk errors. After a disk error, a node cannot know which of its writes are durable, so it
+//! stops responding and exits. On restart, it recovers the durable state.
 //!
-//! Source: Schlichting and Schneider, "Fail-stop processors" (1983). A sync that succeeds after one that failed says nothing of
-//! what the first one lost: Rebello et al., "Can applications recover from fsync failures?" (2020).
+//! Source: Schlichting and Schneider, "Fail-stop processors" (1983). A successful sync after a failed sync does not
+//! mean that the earlier data is durable: Rebello et al., "Can applications recover from fsync failures?" (2020).
 
 use std::future::{Future, pending};
 
@@ -10,7 +10,7 @@ use crate::node::NodeError;
 use crate::node::disk::DiskError;
 use crate::node::watched::Watched;
 
-/// Ends the node when its disk fails; clones end the same node.
+/// Stops a node when its disk fails. Clones stop the same node.
 #[derive(Clone, Debug)]
 pub struct FailStop(Watched<Option<DiskError>>);
 
@@ -21,12 +21,13 @@ impl Default for FailStop {
 }
 
 impl FailStop {
-    /// For a node whose disk is well.
+    /// Creates the handle for a node whose disk has not failed.
     pub fn new() -> FailStop {
         FailStop(Watched::new(None))
     }
 
-    /// What the disk gave. Of a disk that has failed nobody ever gets an answer.
+    /// Returns the value of a successful disk operation. If this or any earlier operation failed, the future never
+    /// completes.
     pub async fn unwrap_or_halt<T>(&self, result: Result<T, DiskError>) -> T {
         match result {
             Ok(value) if self.0.get().is_none() => value,
@@ -38,7 +39,7 @@ impl FailStop {
         }
     }
 
-    /// Does the node's work until the disk fails.
+    /// Runs `work` until it finishes or the disk fails.
     pub async fn guard(&self, work: impl Future<Output = Result<(), NodeError>>) -> Result<(), NodeError> {
         let mut failure = self.0.subscribe();
         tokio::select! {

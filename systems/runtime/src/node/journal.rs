@@ -1,8 +1,8 @@
-//! A journal: records that a node appends to a file of its disk and reads back when it starts again.
+//! An append-only file of records that a node reads back when it restarts.
 //!
-//! A power loss can leave the beginning of a record at the end of the file: it was never synced, so nobody was told of it,
-//! and it is cut off. A record that is damaged and not cut short is no accident of writing, and the node must not start
-//! from it.
+//! A power loss can leave a partial record at the end of the file. That record was never synced or acknowledged, so
+//! recovery truncates it. A complete but corrupted record cannot result from an interrupted write, so the node must
+//! refuse to start.
 
 use std::marker::PhantomData;
 
@@ -14,7 +14,7 @@ pub use crate::compat::in_node_journal::*;
 use crate::net::frame::{DecodeResult, decode_first, encode};
 use crate::node::disk::{Disk, DiskError};
 
-/// A journal of records of one type.
+/// An append-only journal of records of type `T`.
 #[derive(Debug)]
 pub struct Journal<T> {
     disk: Disk,
@@ -28,18 +28,18 @@ impl<T> Clone for Journal<T> {
     }
 }
 
-/// Why a node can't start from its journal.
+/// The reason why a node cannot recover from its journal.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum JournalError {
-    /// A record that was complete is not any more.
+    /// A complete record is corrupted.
     #[error("{name} is damaged at byte {at_bytes}: the disk returned what was never written")]
     Damaged {
-        /// The file.
+        /// The name of the journal file.
         name: &'static str,
-        /// Where the record begins.
+        /// The byte offset of the corrupted record.
         at_bytes: usize,
     },
-    /// The disk refused.
+    /// A disk operation failed.
     #[error(transparent)]
     Disk(#[from] DiskError),
 }
@@ -51,25 +51,26 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
         if matches!(tail, DecodeResult::CorruptBody(_) | DecodeResult::CorruptHeader) {
             return Err(JournalError::Damaged { name, at_bytes: valid_bytes });
         }
-        // Also what an earlier process appended and never synced is read here: it is made durable before anybody acts on it.
+        // Truncating removes a torn tail and also syncs the file. Records that a crashed process never synced must be
+        // durable before the node acts on them.
         disk.truncate(name, valid_bytes)?;
         Ok((Journal { disk: disk.clone(), name, records: PhantomData }, records))
     }
 
-    /// The same with a bug: the torn end stays where it is, and whatever can't be read is taken for one, with all that was
-    /// appended behind it.
+    /// A deliberately buggy [`Journal::open`] that does not truncate a torn tail. It treats any unreadable record as
+    /// the tail and ignores all records after it.
     #[doc(hidden)]
     pub fn open_without_repair(disk: &Disk, name: &'static str) -> Result<(Journal<T>, Vec<T>), JournalError> {
         let (records, ..) = decode_records(&disk.read(name)?);
         Ok((Journal { disk: disk.clone(), name, records: PhantomData }, records))
     }
 
-    /// Appends a record; it is durable after [`Journal::sync`].
+    /// Appends a record, which is not durable until [`Journal::sync`] completes.
     pub fn append(&self, record: &T) -> Result<(), DiskError> {
         self.disk.append(self.name, &encode(record))
     }
 
-    /// Makes all that was appended durable.
+    /// Makes all appended records durable.
     pub async fn sync(&self) -> Result<(), DiskError> {
         self.disk.sync(self.name).await
     }
@@ -80,7 +81,7 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
         self.sync().await
     }
 
-    /// Puts these records in the place of all that the journal holds, durably and as one.
+    /// Atomically and durably replaces the journal's contents with `records`.
     pub fn rewrite<'a>(&self, records: impl IntoIterator<Item = &'a T>) -> Result<(), DiskError>
     where
         T: 'a,
@@ -90,7 +91,8 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
     }
 }
 
-/// The records that `bytes` begin with, how many bytes they take, and what follows them.
+/// Decodes the valid records at the start of `bytes`. Returns the records, their total size in bytes, and the reason
+/// why decoding stopped.
 fn decode_records<T: DeserializeOwned>(bytes: &[u8]) -> (Vec<T>, usize, DecodeResult<T>) {
     let (mut records, mut valid_bytes) = (Vec::new(), 0);
     loop {

@@ -1,14 +1,14 @@
-//! What a node is given: everything that it may know of the world.
+//! A node's environment, which is its only access to the outside world.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`disk`], [`journal`] | a host's disk, and records that survive on it |
-//! | [`clock`], [`dice`] | a wall clock that may be wrong, and randomness that the seed decides |
-//! | [`monitor`] | what nodes say of themselves, and whether that keeps their invariants |
-//! | [`pause`] | a process that stands still, as under SIGSTOP |
-//! | `watched`, `fail_stop` | a value whose changes tasks wait for, and a node that ends with its disk |
+//! | [`disk`], [`journal`] | A host's disk, and durable records stored on it |
+//! | [`clock`], [`dice`] | A wall clock that can be skewed, and seeded random number generators |
+//! | [`monitor`] | Checks the state that nodes report against their invariants |
+//! | [`pause`] | Pauses a process, as SIGSTOP does |
+//! | `watched`, `fail_stop` | A deterministic watch channel, and stopping a node when its disk fails |
 //!
-//! The network that it is given is [`crate::net`].
+//! The network API is in [`crate::net`].
 
 pub mod clock;
 pub mod dice;
@@ -38,10 +38,10 @@ use crate::node::pause::PauseGate;
 /// The port on which every node serves HTTP to its clients.
 pub const HTTP_PORT: u16 = 80;
 
-/// The port on which nodes take links from their peers.
+/// The port on which nodes accept connections from their peers.
 pub const PEER_PORT: u16 = 7000;
 
-/// The port of a Redis host.
+/// The port on which the Redis host listens.
 pub const REDIS_PORT: u16 = 6379;
 
 /// The name of the Redis host.
@@ -75,26 +75,27 @@ pub const REDIS: &str = "redis";
 /// ```
 #[derive(Clone, Debug)]
 pub struct Node {
-    /// Its name: `n1`, `n2`, ….
+    /// The node's name, such as `n1` or `n2`.
     pub id: Arc<str>,
     /// The names of all other nodes.
     pub peers: Vec<Arc<str>>,
     /// The secret that all nodes of one cluster share.
     pub cookie: Arc<str>,
-    /// Its random numbers, drawn from the plan's seed: every node has others.
+    /// The node's RNG, derived from the plan's seed. Each node gets a different sequence.
     pub rng: ChaCha8Rng,
-    /// Its disk, which keeps what was synced when the node crashes.
+    /// The node's disk. Synced data survives a crash.
     pub disk: Disk,
-    /// Its wall clock, which may be wrong.
+    /// The node's wall clock, which may be skewed.
     pub clock: Clock,
-    /// Its network.
+    /// The node's handle to the network.
     pub net: Net,
-    /// Where it publishes that it leads, for whom it votes and what it has committed; invariants between nodes are checked there.
+    /// The monitor to which the node reports its leadership, votes and commits, so that cross-node invariants can be
+    /// checked.
     pub board: InvariantMonitor,
 }
 
 impl Node {
-    /// All nodes, itself included, in the order of their names.
+    /// Returns the names of all nodes, including this node, in sorted order.
     pub fn all_nodes(&self) -> Vec<Arc<str>> {
         let mut nodes = self.peers.clone();
         nodes.push(self.id.clone());
@@ -102,8 +103,8 @@ impl Node {
         nodes
     }
 
-    /// Begins another incarnation of the node and returns its number, counted from 1 in `journal`. The number is durable then: no two
-    /// incarnations have the same.
+    /// Starts a new incarnation of the node and returns its number, starting at 1. The number is synced to the file
+    /// named `journal` first, so no two incarnations share a number.
     pub async fn begin_incarnation(&self, journal: &'static str) -> Result<u64, JournalError> {
         let (incarnation_journal, incarnations) = Journal::<u64>::open(&self.disk, journal)?;
         let incarnation = incarnations.last().copied().unwrap_or_default() + 1;
@@ -112,30 +113,31 @@ impl Node {
         Ok(incarnation)
     }
 
-    /// The least number of nodes that is more than half of all.
+    /// Returns the size of the smallest majority of the cluster.
     pub fn majority(&self) -> usize {
         majority(self.peers.len() + 1)
     }
 }
 
-/// The least number of nodes that is more than half of so many.
+/// Returns the size of the smallest majority in a cluster of `nodes` nodes.
 pub const fn majority(nodes: usize) -> usize {
     nodes / 2 + 1
 }
 
-/// Why a node ended.
+/// The error that caused a node to exit.
 pub type NodeError = Box<dyn std::error::Error>;
 
-/// A running node. It never ends, or ends with an error.
+/// A running node. The future either runs forever or returns an error.
 pub type NodeFuture = Pin<Box<dyn Future<Output = Result<(), NodeError>>>>;
 
-/// Starts a task of the same process: it ends with its host, and stands still while the process is paused.
+/// Spawns a task in the current node's process. The task stops when the host stops and is suspended while the process
+/// is paused.
 ///
-/// Never `tokio::spawn`: a runtime that is dropped by a crash drops such tasks in the order of their numbers, which count
-/// all tasks of the process, and then two runs of one plan close their connections in different orders. The other things that make
-/// runs differ stand at [`Node`].
+/// Never use `tokio::spawn` in node code. When a crash drops the runtime, such tasks are dropped in an order that
+/// depends on their task IDs, which are global to the OS process. Two runs of the same plan would then close their
+/// connections in different orders. See [`Node`] for other sources of nondeterminism.
 #[track_caller]
 pub fn spawn(task: impl Future<Output = ()> + 'static) {
-    // Boxed: the runtime's code for a task is compiled once, not for every future.
+    // Boxing the future means that the runtime's task code is compiled once instead of once per future type.
     tokio::task::spawn_local(PauseGate::current().guard(Box::pin(task)));
 }

@@ -1,15 +1,16 @@
-//! What nodes publish of themselves: who leads, and what they hold each other to. Faults aim at leaders by it, and it is judged.
+//! Checks cross-node invariants against the state that nodes report. Faults also use the reported state to target the
+//! leader.
 //!
-//! Nodes rely on invariants that no client sees: a term has one leader, a vote is given once and never forgotten, all nodes commit the
-//! same entries, and no two incarnations of a node have the same number. When one of them is violated, clients notice late or never;
-//! the monitor notices at once, since two observations then contradict each other.
+//! Nodes rely on invariants that clients cannot observe: a term has one leader, a node votes once per term and never
+//! forgets its vote, all nodes commit the same entries, and incarnation numbers are unique. Clients notice a violation
+//! late or never. The monitor detects it immediately, as two observations that contradict each other.
 //!
-//! | part | what it holds nodes to |
+//! | Module | Invariants |
 //! |---|---|
-//! | here | one leader a term, one vote a term, one entry an index, one incarnation a number |
-//! | `replicated_log` | committed entries stay, and every later leader has them |
-//! | `promises` | what all must say alike, and what a node must know after a restart because another relies on it |
-//! | [`states`] | the role of each node, and what it holds: for whoever steps through the run |
+//! | This module | One leader per term, one vote per node and term, one entry per index, and unique incarnation numbers |
+//! | `replicated_log` | Committed entries are never removed, and every later leader has them |
+//! | `promises` | Nodes agree on shared decisions, and acknowledged state survives a restart |
+//! | [`states`] | None. It records each node's role and data, for stepping through a run. |
 
 mod guarantees;
 mod replicated_log;
@@ -25,16 +26,17 @@ use crate::net::message_log;
 #[doc(hidden)]
 pub use crate::compat::monitor_aliases::*;
 
-/// Checks what the nodes of a run say of themselves against their invariants. All nodes share one; clones are the same.
+/// Checks the state that nodes report against their invariants. All nodes in a run share one monitor, and clones share
+/// the same state.
 #[derive(Clone, Debug, Default)]
 pub struct InvariantMonitor(Arc<Mutex<State>>);
 
-/// What was observed so far.
+/// The observations that have been recorded so far.
 #[derive(Debug, Default)]
 struct State {
-    /// Who leads, and since which term.
+    /// The nodes that currently claim to be the leader, with their terms.
     leader_terms: BTreeMap<Arc<str>, u64>,
-    /// The first observation for each invariant: later ones must agree with it.
+    /// The first observation for each invariant. Later observations must agree with it.
     first_observations: BTreeMap<Invariant, Observation>,
     violations: Vec<Violation>,
     log: replicated_log::CommittedEntries,
@@ -43,43 +45,44 @@ struct State {
     annotations: crate::annotations::Annotations,
 }
 
-/// What must hold between nodes: no two observations of the same one may disagree.
+/// A cross-node invariant. All observations of the same invariant must agree.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Invariant {
-    /// One node leads in this term (Raft's *election safety*).
+    /// At most one node is the leader in this term (Raft's *election safety*).
     Leader(u64),
-    /// All nodes commit the same entry at this index (*state machine safety*). Its term says which one it is: a term has one leader,
-    /// which puts one entry there.
+    /// All nodes commit the same entry at this index (*state machine safety*). The entry's term identifies the entry,
+    /// because a term's only leader writes at most one entry per index.
     Committed(u64),
-    /// This node votes for one candidate in this term: else a term could have two leaders.
+    /// This node votes for at most one candidate in this term. Otherwise, the term could have two leaders.
     Vote(Arc<str>, u64),
-    /// This node remembers in its next incarnation whom it voted for, and in which term.
+    /// This node remembers its last vote and that vote's term after a restart.
     Memory(Arc<str>),
-    /// A leader has the votes of at least this many nodes, which are a majority.
+    /// A leader has received at least this many votes, which is a majority.
     Majority(usize),
-    /// This node begins the incarnation of this number, as this journal of its own counts them, once: versions, messages and commands
-    /// are named after it.
+    /// This node uses this incarnation number only once, as counted by the named journal. Versions, messages and
+    /// commands rely on the number for uniqueness.
     Incarnation(Arc<str>, &'static str, u64),
-    /// This node removes nothing from its log that is committed, at this index or before it.
+    /// This node never removes a committed entry from its log at or before this index.
     Removed(Arc<str>, u64),
-    /// Whoever leads has every entry that was committed in an earlier term, up to this index (*leader completeness*).
+    /// A leader has every entry up to this index that was committed in an earlier term (*leader completeness*).
     Complete(u64),
-    /// All nodes say the same of this: what it is, and which one.
+    /// All nodes report the same value for an item, which is identified by its kind and its key.
     Agreed(&'static str, String),
-    /// This node has on its disk what it told another: what it is, and which one.
+    /// This node still has an item on disk that it acknowledged to another node. The item is identified by its kind and
+    /// its key.
     Kept(Arc<str>, &'static str, String),
 }
 
-/// What a node said.
+/// A fact that a node reported to the monitor.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Observation {
-    /// The node; of a vote, the candidate that got it.
+    /// The reporting node or, for a vote, the candidate that received the vote.
     pub node: Arc<str>,
-    /// The term in which it leads or stands, or that of the entry.
+    /// The term of the leadership, election or log entry.
     pub term: u64,
-    /// When it said so first.
+    /// The simulated time at which the fact was first reported.
     pub at: Duration,
-    /// What it said, where it is not a term.
+    /// The reported value, for invariants that do not compare terms.
     pub said: String,
 }
 
@@ -89,32 +92,33 @@ impl Observation {
     }
 }
 
-/// Two observations that can't both be right.
+/// Two observations that contradict each other.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// The invariant that they are about.
+    /// The violated invariant.
     pub invariant: Invariant,
-    /// The older one.
+    /// The earlier observation.
     pub first: Observation,
-    /// The newer one.
+    /// The later observation.
     pub second: Observation,
 }
 
 impl InvariantMonitor {
-    /// `node` says that it leads, since this term or epoch, in which nobody else ever does.
+    /// Records that `node` is the leader in `term` (or epoch). No other node may ever lead in the same term.
     pub fn record_leader(&self, node: &Arc<str>, term: u64) {
         let mut state = self.state();
         state.leader_terms.insert(node.clone(), term);
         state.check(Invariant::Leader(term), node, term);
     }
 
-    /// `node` says that it was elected in `term`, where it takes so many votes, its own among them.
+    /// Records that `node` voted for itself and won the election in `term`. Checks that it received at least `majority`
+    /// votes, including its own.
     pub fn record_election(&self, node: &Arc<str>, term: u64, majority: usize) {
         self.record_vote(node, term, node);
         self.record_election_without_self_vote(node, term, majority);
     }
 
-    /// The same of a node that need not have voted for itself.
+    /// Like [`InvariantMonitor::record_election`], but does not assume that `node` voted for itself.
     pub fn record_election_without_self_vote(&self, node: &Arc<str>, term: u64, majority: usize) {
         let mut state = self.state();
         let is_vote_for_node = |(invariant, observation): &(&Invariant, &Observation)| {
@@ -128,22 +132,22 @@ impl InvariantMonitor {
         self.record_leader(node, term);
     }
 
-    /// `node` says that it does not lead.
+    /// Records that `node` is not the leader.
     pub fn record_follower(&self, node: &Arc<str>) {
         self.state().leader_terms.remove(node);
     }
 
-    /// `node` says that the entry at `index` of the log that all nodes share is that of `term`, for good.
+    /// Records that `node` committed an entry from `term` at `index` of the replicated log.
     pub fn record_commit(&self, node: &Arc<str>, index: u64, term: u64) {
         self.state().check(Invariant::Committed(index), node, term);
     }
 
-    /// `voter` gave `candidate` its vote in `term`.
+    /// Records that `voter` voted for `candidate` in `term`.
     pub fn record_vote(&self, voter: &Arc<str>, term: u64, candidate: &Arc<str>) {
         self.state().check(Invariant::Vote(voter.clone(), term), candidate, term);
     }
 
-    /// `voter`, which starts, remembers this term as its last one, and whom it voted for in it.
+    /// Checks the term and vote that `voter` recovered at startup against the last vote that it cast.
     pub fn check_recovered_vote(&self, voter: &Arc<str>, term: u64, candidate: Option<&Arc<str>>) {
         let mut state = self.state();
         let (earliest, latest) = (Invariant::Vote(voter.clone(), 0), Invariant::Vote(voter.clone(), u64::MAX));
@@ -154,30 +158,31 @@ impl InvariantMonitor {
         }
     }
 
-    /// `node` begins its incarnation of this number, and `journal` will remember that it did.
+    /// Records that `node` started this incarnation, as counted by `journal`. Reusing a number is a violation.
     pub fn begin_incarnation(&self, node: &Arc<str>, journal: &'static str, incarnation: u64) {
         self.state().check(Invariant::Incarnation(node.clone(), journal, incarnation), node, incarnation);
     }
 
-    /// The node that leads since the highest term, if any says that it leads.
+    /// Returns the node that claims to be the leader with the highest term, if any.
     pub fn leader(&self) -> Option<Arc<str>> {
         let state = self.state();
         state.leader_terms.iter().max_by_key(|(_, term)| **term).map(|(node, _)| node.clone())
     }
 
-    /// The first violation of each kind of invariant.
+    /// Returns the first violation of each kind of invariant.
     pub fn violations(&self) -> Vec<Violation> {
         self.state().violations.clone()
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        // A node may panic while it is asked what it knows; what was said until then is still true.
+        // A node's callback can panic while the lock is held. The earlier observations are still valid, so poisoning is
+        // ignored.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl State {
-    /// Compares what a node says with what was said first.
+    /// Compares a new observation with the first observation of the same invariant.
     fn check(&mut self, invariant: Invariant, node: &Arc<str>, term: u64) {
         let observation = || Observation::new(node, term);
         let first = match self.first_observations.entry(invariant.clone()) {
@@ -198,7 +203,7 @@ impl State {
         }
     }
 
-    /// The first of its kind is enough.
+    /// Records a violation, unless a violation of the same kind has already been recorded.
     fn record_violation(&mut self, invariant: Invariant, first: Observation, second: Observation) {
         let kind = std::mem::discriminant(&invariant);
         if !self.violations.iter().any(|violation| std::mem::discriminant(&violation.invariant) == kind) {

@@ -1,5 +1,6 @@
-//! Pausing a process, as SIGSTOP does: while its gate is shut, none of its tasks runs. Its machine goes on: what others send waits in
-//! the sockets, and timers that have run out in the meantime fire together when the gate opens.
+//! Pauses a process, as SIGSTOP does. None of the process's tasks run while its gate is closed.
+//!
+//! The machine keeps running. Incoming data waits in the sockets, and expired timers all fire when the gate opens.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -11,30 +12,30 @@ use futures::future::LocalBoxFuture;
 #[doc(hidden)]
 pub use crate::compat::pause_aliases::*;
 
-/// Pauses one process while it is shut; clones are the same gate.
+/// A gate that pauses one process while it is closed. Clones control the same gate.
 #[derive(Clone, Debug, Default)]
 pub struct PauseGate(Arc<Mutex<State>>);
 
 #[derive(Debug, Default)]
 struct State {
-    /// The host that the process runs on, where that is known.
+    /// The host on which the process runs, if known.
     host: Option<Arc<str>>,
     is_paused: bool,
     wakers: Vec<Waker>,
 }
 
 tokio::task_local! {
-    /// The gate of the process that the present task belongs to.
+    /// The gate of the process that owns the current task.
     static CURRENT_GATE: PauseGate;
 }
 
 impl PauseGate {
-    /// The gate of a process on this host.
+    /// Creates an open gate for a process on `host`.
     pub fn for_host(host: &str) -> PauseGate {
         PauseGate(Arc::new(Mutex::new(State { host: Some(host.into()), ..State::default() })))
     }
 
-    /// The host of the process that the present task belongs to.
+    /// Returns the host of the process that owns the current task, if known.
     pub fn current_host() -> Option<Arc<str>> {
         CURRENT_GATE.try_with(|gate| gate.0.lock().expect("the mutex is not poisoned").host.clone()).ok().flatten()
     }
@@ -56,22 +57,23 @@ impl PauseGate {
         }
     }
 
-    /// Whether the process is paused.
+    /// Returns `true` if the process is paused.
     pub fn is_paused(&self) -> bool {
         self.0.lock().expect("the mutex is not poisoned").is_paused
     }
 
-    /// Runs a process behind this gate, with all the tasks that it spawns.
+    /// Runs `process`, and every task that it spawns, under the control of this gate.
     pub async fn guard<T>(self, process: LocalBoxFuture<'static, T>) -> T {
         CURRENT_GATE.scope(self.clone(), GatedFuture { gate: self, process }).await
     }
 
-    /// The gate of the process that the present task belongs to; one that is never shut if it belongs to none.
+    /// Returns the gate of the process that owns the current task. Outside any process, returns a new gate that is
+    /// always open.
     pub(crate) fn current() -> PauseGate {
         CURRENT_GATE.try_with(Clone::clone).unwrap_or_default()
     }
 
-    /// Whether the process runs; if not, the task is woken when it does.
+    /// Returns `Ready` if the process is running. Otherwise, registers the task to be woken when the process resumes.
     fn poll_open(&self, cx: &Context<'_>) -> Poll<()> {
         let mut state = self.0.lock().expect("the mutex is not poisoned");
         if state.is_paused {
@@ -82,7 +84,7 @@ impl PauseGate {
     }
 }
 
-/// A future that is not polled while the gate is shut.
+/// A future that is not polled while its process is paused.
 struct GatedFuture<T> {
     gate: PauseGate,
     process: LocalBoxFuture<'static, T>,

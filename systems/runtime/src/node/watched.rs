@@ -1,14 +1,13 @@
-//! A value whose changes tasks of one process wait for.
+//! A deterministic replacement for `tokio::sync::watch`, for tasks in one process.
 //!
-//! It stands in the place of `tokio::sync::watch`, which wakes several waiting tasks in an order that it draws from the runtime's
-//! own random numbers: no plan holds those, so two runs of one plan would differ. Here they are woken in the order in which they
-//! began to wait.
+//! `tokio::sync::watch` wakes waiting tasks in an order chosen by the runtime's own RNG. A plan does not control that
+//! RNG, so two runs of the same plan would differ. This type wakes tasks in the order in which they started waiting.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use tokio::sync::Notify;
 
-/// The value; clones are the same one.
+/// A shared value that notifies subscribers when it is set. Clones share the same value.
 #[derive(Debug)]
 pub struct Watched<T>(Arc<Shared<T>>);
 
@@ -42,7 +41,7 @@ impl<T: Clone> Watched<T> {
         self.current().value.clone()
     }
 
-    /// Puts `value` in the place of the one before, and wakes whoever waits, even if both are equal.
+    /// Replaces the value and wakes all waiting subscribers, even if the new value equals the old value.
     pub fn set(&self, value: T) {
         {
             let mut current = self.current();
@@ -52,7 +51,7 @@ impl<T: Clone> Watched<T> {
         self.0.change_notifier.notify_waiters();
     }
 
-    /// A reader that waits for what changes after this call.
+    /// Returns a subscriber that sees changes made after this call.
     pub fn subscribe(&self) -> Subscriber<T> {
         Subscriber { seen_version: self.current().version, watched: self.clone() }
     }
@@ -62,7 +61,7 @@ impl<T: Clone> Watched<T> {
     }
 }
 
-/// A reader that knows which change it has seen last.
+/// A subscriber to a [`Watched`] value, which tracks the last version that it has seen.
 #[derive(Debug)]
 pub struct Subscriber<T> {
     watched: Watched<T>,
@@ -70,10 +69,10 @@ pub struct Subscriber<T> {
 }
 
 impl<T: Clone> Subscriber<T> {
-    /// Waits for a change that was not seen; it is then.
+    /// Waits for an unseen change and marks it as seen.
     pub async fn changed(&mut self) {
         loop {
-            // Made before the look: a change in between wakes it.
+            // Register for notification before checking the version, so that a change in between is not missed.
             let notified = self.watched.0.change_notifier.notified();
             let version = self.watched.current().version;
             if version != self.seen_version {
@@ -84,7 +83,7 @@ impl<T: Clone> Subscriber<T> {
         }
     }
 
-    /// The value as soon as `extract` takes something of it.
+    /// Waits until `extract` returns `Some` for the current value, and returns the result.
     pub async fn wait_for<R>(&mut self, extract: impl Fn(&T) -> Option<R>) -> R {
         loop {
             {
@@ -123,7 +122,7 @@ mod tests {
         assert_eq!(watched.get(), Some(7));
     }
 
-    /// With `tokio::sync::watch` the order of more than one differs from runtime to runtime.
+    /// With `tokio::sync::watch`, the wake order of multiple tasks differs between runtimes.
     #[tokio::test(flavor = "current_thread")]
     async fn tasks_wake_in_fifo_order() {
         let (watched, wake_order) = (Watched::new(0), Rc::new(RefCell::new(Vec::new())));

@@ -1,10 +1,11 @@
-//! The append-only log: Redis's own format, the write commands one after the other as requests.
+//! The append-only file (AOF) in Redis's format, which is a sequence of write commands encoded as requests.
 //!
-//! The log of a transaction stands between `MULTI` and `EXEC`. Loading stops before the first
-//! record that is not whole, and a transaction without its `EXEC` is not whole, so a torn tail
-//! never brings back half a transaction (Redis: `aof-load-truncated yes`).
+//! A transaction is logged between `MULTI` and `EXEC`. Loading stops before the first incomplete record, and a
+//! transaction without its `EXEC` is incomplete. A torn tail therefore never restores half a transaction (Redis:
+//! `aof-load-truncated yes`).
 //!
-//! Redis itself keeps to that only where the tear is between two commands, until valkey-io/valkey#4342: see [`TornTransaction`].
+//! Before valkey-io/valkey#4342, Redis itself guarantees this only if the file is torn between two commands. See
+//! [`TornTransaction`].
 
 use std::fmt;
 
@@ -15,23 +16,23 @@ use super::{Engine, Reply, Session, encode_request};
 #[doc(hidden)]
 pub use crate::compat::in_redis_aof::*;
 
-/// What a log brought back.
+/// The result of replaying a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Replayed {
-    /// The engine as it was after the last whole record.
+    /// The state of the engine after the last complete record.
     pub engine: Engine,
-    /// The length of the whole records: cut the file to it before anything is appended, or the
-    /// torn bytes would run into the next record.
+    /// The total length of the complete records. Truncate the file to this length before appending, or the torn bytes
+    /// will corrupt the next record.
     pub kept_bytes: usize,
 }
 
-/// The log is not merely cut short but wrong, so that what follows can't be trusted. Redis
-/// refuses to start on such a file.
+/// The log is corrupted rather than just truncated, so the rest of it cannot be trusted. Redis refuses to start with
+/// such a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CorruptLogError {
-    /// Where the bad record starts.
+    /// The byte offset of the corrupted record.
     pub at_byte: usize,
-    /// What is wrong with it.
+    /// A description of the problem.
     pub reason: String,
 }
 
@@ -43,22 +44,23 @@ impl fmt::Display for CorruptLogError {
 
 impl std::error::Error for CorruptLogError {}
 
-/// What becomes of a transaction that a power loss tore within one of its commands.
+/// Selects how recovery handles a transaction that a power loss tore in the middle of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TornTransaction {
-    /// It is cut off as a whole.
+    /// The whole transaction is truncated.
     CutOff,
-    /// Only the torn command is, as Redis 7.0 does. What is appended next is read as a part of the transaction at the next
-    /// start: it is dropped if no later transaction ends there, and else the torn one takes effect with it.
+    /// Only the torn command is truncated, as in Redis 7.0. At the next restart, later commands are read as part of the
+    /// open transaction. They are dropped unless a later `EXEC` follows, in which case the torn transaction also takes
+    /// effect.
     LeftOpen,
 }
 
-/// Loads a log into a fresh engine, up to the last record that is whole.
+/// Replays a log into a new engine, up to the last complete record.
 pub fn replay(log: &[u8]) -> Result<Replayed, CorruptLogError> {
     replay_with(log, TornTransaction::CutOff)
 }
 
-/// The same, with a choice of what a tear leaves behind.
+/// Like [`replay`], but `torn_policy` selects how a torn transaction is handled.
 pub fn replay_with(log: &[u8], torn_policy: TornTransaction) -> Result<Replayed, CorruptLogError> {
     let leaves_transaction_open = torn_policy == TornTransaction::LeftOpen;
     let mut engine = Engine::default();
@@ -74,7 +76,8 @@ pub fn replay_with(log: &[u8], torn_policy: TornTransaction) -> Result<Replayed,
             return Ok(Replayed { engine, kept_bytes });
         };
         let reply = engine.execute(&mut session, &request).reply;
-        // Redis logs a refusal and goes on; only a transaction that was left open has one here, its second `MULTI`.
+        // Redis logs an error reply and continues. An error is expected only after a transaction was left open, when
+        // the next `MULTI` appears to be nested.
         if let Some(reason) = find_error(&reply).filter(|_| !leaves_transaction_open) {
             return Err(corrupt_log_error(reason.to_string()));
         }
@@ -85,7 +88,8 @@ pub fn replay_with(log: &[u8], torn_policy: TornTransaction) -> Result<Replayed,
     }
 }
 
-/// Only commands that changed something are logged, so one that is refused is a sign of damage.
+/// Returns the first error in `reply`. Only commands that changed data are logged, so an error during replay indicates
+/// corruption.
 fn find_error(reply: &Reply) -> Option<&str> {
     match reply {
         Reply::Error(text) => Some(text),
@@ -94,14 +98,14 @@ fn find_error(reply: &Reply) -> Option<&str> {
     }
 }
 
-/// The record of one write.
+/// Encodes one write command as a log record.
 pub(super) fn encode_record(request: &[Bytes]) -> Bytes {
     let mut out = BytesMut::new();
     encode_request(request, &mut out);
     out.freeze()
 }
 
-/// The record of one transaction: nothing if it wrote nothing.
+/// Encodes a transaction's writes as a log record. The record is empty if there are no writes.
 pub(super) fn encode_transaction_record(writes: &[&Vec<Bytes>]) -> Bytes {
     if writes.is_empty() {
         return Bytes::new();
@@ -119,7 +123,7 @@ pub(super) fn encode_transaction_record(writes: &[&Vec<Bytes>]) -> Bytes {
 mod tests {
     use super::*;
 
-    /// Executes lines of words in one session; the log that they leave.
+    /// Executes space-separated commands in one session, and returns the engine and the resulting log.
     fn run_commands(lines: &[&str]) -> (Engine, Vec<u8>) {
         let (mut engine, mut session, mut log) = (Engine::default(), Session::default(), Vec::new());
         for line in lines {
@@ -146,7 +150,7 @@ mod tests {
         assert_eq!(replay(&log).unwrap(), Replayed { engine: engine_after, kept_bytes: log.len() });
     }
 
-    /// What a real `redis-server` 7.0.15 does with the same log.
+    /// Matches the behavior of a real `redis-server` 7.0.15 with the same log.
     #[test]
     fn open_transaction_absorbs_later_commands() {
         let load = |log: &[u8]| replay_with(log, TornTransaction::LeftOpen).unwrap();
@@ -158,17 +162,17 @@ mod tests {
             (engine_before.clone(), log.len() - b"*1\r\n$4\r\nEXEC\r\n".len())
         );
 
-        // An acknowledged write is dropped by the next start.
+        // The next restart drops an acknowledged write.
         let log = [&log[..torn_replay.kept_bytes], &run_commands(&["set acknowledged 1"]).1].concat();
         assert_eq!(load(&log), Replayed { engine: engine_before.clone(), kept_bytes: complete_prefix.len() });
 
-        // With a later transaction the torn one takes effect.
+        // The `EXEC` of a later transaction also applies the torn transaction.
         let log = [log, run_commands(&["multi", "set later 1", "exec"]).1].concat();
         let (expected_engine, _) =
             run_commands(&["set a 1", "set torn 2", "set b 2", "set acknowledged 1", "set later 1"]);
         assert_eq!(load(&log).engine, expected_engine);
 
-        // Between two commands the tear does no harm.
+        // A tear between two commands is harmless.
         let (_, log) = run_commands(&["set a 1", "multi", "set torn 2", "set b 2", "exec"]);
         let end = log.len() - b"*1\r\n$4\r\nEXEC\r\n".len();
         assert_eq!(load(&log[..end]), Replayed { engine: engine_before, kept_bytes: complete_prefix.len() });

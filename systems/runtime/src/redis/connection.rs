@@ -1,4 +1,4 @@
-//! The commands about the connection: transactions, watching, greetings.
+//! The Redis commands that affect the connection, such as transactions, `WATCH` and handshakes.
 
 use bytes::Bytes;
 
@@ -6,18 +6,18 @@ use super::keyspace::Keyspace;
 use super::reply::{CommandError, CommandResult, Reply, parse_integer};
 use super::session::{Session, Transaction};
 
-/// The version of Redis that this one answers as.
+/// The Redis version that this server reports.
 const VERSION: &str = "7.0.15";
 
 type Handler = fn(&Keyspace, &mut Session, &[Bytes]) -> CommandResult;
 
-/// A command that reads or changes the session, and at most reads the data.
+/// A command that may read or modify the session, but never modifies the data.
 pub(super) struct ConnectionCommand {
     pub(super) name: &'static str,
     pub(super) min_args: usize,
     pub(super) max_args: usize,
     pub(super) handler: Handler,
-    /// Runs at once inside a transaction, where the others are queued.
+    /// Whether the command runs immediately inside a transaction instead of being queued.
     pub(super) is_immediate: bool,
 }
 
@@ -51,7 +51,7 @@ const fn immediate_command(
     ConnectionCommand { name, min_args, max_args, handler, is_immediate: true }
 }
 
-/// The command of that name in lower case.
+/// Looks up a connection command by its lowercase name.
 pub(super) fn find(name: &str) -> Option<&'static ConnectionCommand> {
     COMMANDS.iter().find(|command| command.name == name)
 }
@@ -99,7 +99,7 @@ fn echo(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
     Ok(Reply::Bulk(args[0].clone()))
 }
 
-/// There is one database, as with `--databases 1`.
+/// Implements `SELECT`. There is only one database, as with `--databases 1`.
 fn select(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
     match parse_integer(&args[0]).map(i32::try_from) {
         Some(Ok(0)) => Ok(Reply::OK),
@@ -111,7 +111,7 @@ fn select(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
     }
 }
 
-/// No replicas: none acknowledges, and the answer does not wait for the timeout to say so.
+/// Implements `WAIT`. There are no replicas, so it returns 0 without waiting for the timeout.
 fn wait(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
     parse_integer(&args[0]).ok_or(CommandError::NOT_AN_INTEGER)?;
     let timeout = parse_integer(&args[1]).ok_or(CommandError::new("ERR timeout is not an integer or out of range"))?;
@@ -131,7 +131,7 @@ fn reset(_: &Keyspace, session: &mut Session, _: &[Bytes]) -> CommandResult {
     Ok(Reply::Status("RESET".into()))
 }
 
-/// RESP2 only, without the options: a client that asks for more is told so and falls back.
+/// Implements `HELLO` for RESP2 only, without options. A client that requests more gets an error and falls back.
 fn hello(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
     match args {
         [] => {}
@@ -164,8 +164,8 @@ fn hello(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
     ]))
 }
 
-/// Redis looks a subcommand up before it queues. `SETINFO`, which client libraries send when they
-/// connect and whose refusal they ignore, came with 7.2.
+/// Validates a `CLIENT` subcommand, which Redis does before queuing the command. `SETINFO` is rejected because it was
+/// added in Redis 7.2. Client libraries send it when they connect and ignore the error.
 pub(super) fn check_subcommand(name: &str, args: &[Bytes]) -> Result<(), CommandError> {
     if name != "client" {
         return Ok(());

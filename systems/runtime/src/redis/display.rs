@@ -1,4 +1,4 @@
-//! What keys hold, in words, for whoever steps through a run.
+//! Formats Redis keys and values as text, for stepping through a run.
 
 use bytes::{Bytes, BytesMut};
 
@@ -6,7 +6,8 @@ use super::keyspace::Value;
 use super::{Engine, take_request};
 
 impl Engine {
-    /// Every key that commands of a log name, with what it holds now.
+    /// Returns the first key of each command in `log`, with its formatted current value, or `None` if the key does not
+    /// exist.
     #[doc(hidden)]
     pub fn describe_keys_in_log<'e>(&'e self, log: &[u8]) -> impl Iterator<Item = (String, Option<String>)> + use<'e> {
         let mut log = BytesMut::from(log);
@@ -16,7 +17,7 @@ impl Engine {
             .map(|key| (to_text(&key), self.get(&key).map(format_value)))
     }
 
-    /// Every key, with what it holds.
+    /// Returns every key with its formatted value.
     #[doc(hidden)]
     pub fn describe_all_keys(&self) -> impl Iterator<Item = (String, Option<String>)> {
         self.entries().map(|(key, value)| (to_text(key), Some(format_value(value))))

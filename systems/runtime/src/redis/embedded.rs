@@ -1,4 +1,4 @@
-//! The embedded Redis on a host: the engine, its append-only file on the host's disk, and its sessions.
+//! Runs the embedded Redis engine on a host, with its append-only file on the host's disk.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -16,7 +16,7 @@ use crate::node::monitor::states::StateLog;
 /// The name of the append-only file.
 const AOF_FILE_NAME: &str = "appendonly.aof";
 
-/// A Redis in this process, loaded from its append-only file.
+/// An in-process Redis server whose data is loaded from its append-only file.
 #[derive(Clone)]
 pub struct Embedded {
     engine: Rc<RefCell<Engine>>,
@@ -25,19 +25,20 @@ pub struct Embedded {
 }
 
 impl Embedded {
-    /// Loads what `disk` holds, as a restart does; an `Err` says what is wrong with the file.
+    /// Loads the append-only file from `disk`, as Redis does on restart. Fails if the file is corrupted or the disk
+    /// fails.
     pub fn load(disk: Disk) -> Result<Embedded, NodeError> {
         Embedded::load_with(disk, TornTransaction::CutOff)
     }
 
-    /// The same, with a choice of what becomes of a transaction that a power loss tore.
+    /// Like [`Embedded::load`], but `torn_policy` selects how to handle a transaction that a power loss tore.
     pub fn load_with(disk: Disk, torn_policy: TornTransaction) -> Result<Embedded, NodeError> {
         let replayed = aof::replay_with(&disk.read(AOF_FILE_NAME)?, torn_policy)?;
         disk.truncate(AOF_FILE_NAME, replayed.kept_bytes)?;
         Ok(Embedded { engine: Rc::new(RefCell::new(replayed.engine)), disk, state_log: StateLog::default() })
     }
 
-    /// The same Redis, which says on `board` under the name of `host` what its keys hold.
+    /// Makes this server report the value of each key to `monitor` under the name `host`.
     #[must_use]
     pub fn with_monitor(self, monitor: &InvariantMonitor, host: &Arc<str>) -> Embedded {
         let state_log = StateLog::new(host, monitor);
@@ -47,8 +48,8 @@ impl Embedded {
         Embedded { state_log, ..self }
     }
 
-    /// Executes one command of a connection and appends the whole reply to `replies`. An `Err` says that its effects may be in memory
-    /// and not in the log.
+    /// Executes one command for a session and appends the encoded reply to `replies`. After an error, the command's
+    /// effects may be in memory but not in the log.
     pub(super) fn execute(
         &self,
         session: &mut Session,
@@ -66,7 +67,7 @@ impl Embedded {
         Ok(())
     }
 
-    /// Makes everything that was executed so far durable.
+    /// Makes all commands executed so far durable.
     pub(super) async fn sync(&self) -> Result<(), NodeError> {
         Ok(self.disk.sync(AOF_FILE_NAME).await?)
     }

@@ -1,4 +1,4 @@
-//! Executes commands: one at a time, so that every command and every transaction is atomic.
+//! Executes Redis commands one at a time, so every command and every transaction is atomic.
 
 use bytes::Bytes;
 
@@ -9,22 +9,22 @@ use super::keyspace::{Keyspace, Value};
 use super::reply::{CommandError, Reply};
 use super::session::Session;
 
-/// The server's data.
+/// The Redis state machine, which owns the server's data.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Engine {
     keyspace: Keyspace,
 }
 
-/// What a command gave.
+/// The result of executing a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommandOutput {
-    /// For the client, once [`CommandOutput::log`] is as durable as the host promises.
+    /// The reply to send once [`CommandOutput::log`] is as durable as the host's fsync policy requires.
     pub reply: Reply,
-    /// Bytes to append to the log in one piece; empty if nothing was written.
+    /// The bytes to append to the log in a single write. Empty if the command changed nothing.
     pub log: Bytes,
 }
 
-/// What a request names.
+/// The command that a request's name refers to.
 #[derive(Clone, Copy)]
 enum ResolvedCommand {
     Data(&'static Command),
@@ -33,7 +33,7 @@ enum ResolvedCommand {
 }
 
 impl ResolvedCommand {
-    /// The least and the most arguments.
+    /// Returns the minimum and maximum number of arguments.
     fn arg_count_range(self) -> (usize, usize) {
         match self {
             ResolvedCommand::Data(command) => (command.min_args, command.max_args),
@@ -47,7 +47,7 @@ impl ResolvedCommand {
     }
 }
 
-/// What `command` names, if it may be queued or run: known, and with enough arguments.
+/// Looks up a command and validates its argument count, so that it can be queued or run.
 fn resolve_command(command: &[Bytes]) -> Result<ResolvedCommand, CommandError> {
     let (name, args) = command.split_first().expect("a request has a command name");
     let lowercase_name = String::from_utf8_lossy(name).to_ascii_lowercase();
@@ -67,7 +67,7 @@ fn resolve_command(command: &[Bytes]) -> Result<ResolvedCommand, CommandError> {
     }
 }
 
-/// Redis quotes the arguments back until it has some 128 bytes of them.
+/// Builds the error for an unknown command. Like Redis, it quotes about 128 bytes of the arguments.
 fn unknown_command_error(name: &[u8], args: &[Bytes]) -> CommandError {
     let mut quoted = Vec::new();
     for arg in args {
@@ -85,7 +85,8 @@ fn unknown_command_error(name: &[u8], args: &[Bytes]) -> CommandError {
     CommandError(text.replace(['\r', '\n'], " ").into())
 }
 
-/// A refusal before queueing aborts the transaction; a malformed `EXEC` ends it at once.
+/// Handles a command that failed validation. The error makes an open transaction fail at `EXEC`, and a malformed `EXEC`
+/// discards the transaction immediately.
 fn reject_command(session: &mut Session, command: &[Bytes], error: CommandError) -> Reply {
     if !command[0].eq_ignore_ascii_case(b"exec") {
         session.abort();
@@ -102,18 +103,21 @@ fn reply_without_log(reply: Reply) -> CommandOutput {
 }
 
 impl Engine {
-    /// What a key holds.
+    /// Returns the value of `key`, if it exists.
     pub(super) fn get(&self, key: &Bytes) -> Option<&Value> {
         self.keyspace.get(key)
     }
 
-    /// All keys, and what they hold.
+    /// Returns all keys and their values.
     pub(super) fn entries(&self) -> impl Iterator<Item = (&Bytes, &Value)> {
         self.keyspace.keys().filter_map(|key| Some((key, self.keyspace.get(key)?)))
     }
 
-    /// Executes one command. Its first element is the name; a command without one is a bug of the
-    /// caller and panics ([`super::take_request`] never yields it).
+    /// Executes one command, whose first element is the command name.
+    ///
+    /// # Panics
+    ///
+    /// Panics if `command` is empty. [`super::take_request`] never returns an empty command.
     pub fn execute(&mut self, session: &mut Session, command: &[Bytes]) -> CommandOutput {
         let resolved = match resolve_command(command) {
             Ok(resolved) => resolved,
@@ -133,7 +137,7 @@ impl Engine {
         }
     }
 
-    /// Runs a command; its reply, and whether it wrote.
+    /// Runs a command. Returns its reply and whether it modified the data.
     fn run(&mut self, session: &mut Session, resolved: ResolvedCommand, args: &[Bytes]) -> (Reply, bool) {
         let changes_before = self.keyspace.change_count();
         let result = match resolved {

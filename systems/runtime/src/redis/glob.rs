@@ -1,6 +1,6 @@
-//! The patterns of `KEYS`: `*`, `?`, `[a-c]`, `[^x]` and a backslash before a plain character.
+//! Glob matching for `KEYS`. It supports `*`, `?`, `[a-c]`, `[^x]` and backslash escapes.
 
-/// Whether the whole of `text` matches `pattern`.
+/// Returns `true` if all of `text` matches `pattern`.
 pub(super) fn matches(pattern: &[u8], text: &[u8]) -> bool {
     match pattern {
         [] => text.is_empty(),
@@ -16,8 +16,8 @@ pub(super) fn matches(pattern: &[u8], text: &[u8]) -> bool {
     }
 }
 
-/// Whether `byte` is in the class that starts after its bracket, and what follows the class.
-/// An unclosed class ends with the pattern, as in Redis.
+/// Matches `byte` against a character class. `pattern` starts after the opening bracket. Returns whether the byte
+/// matches, and the rest of the pattern. As in Redis, an unclosed class extends to the end of the pattern.
 fn match_class(pattern: &[u8], byte: u8) -> (bool, &[u8]) {
     let (negated, mut pattern) = match pattern {
         [b'^', rest @ ..] => (true, rest),

@@ -1,4 +1,5 @@
-//! The host that Redis runs on: it takes connections from the simulated network, and hands whole commands to it.
+//! The Redis host, which accepts connections from the simulated network and passes complete commands to the embedded
+//! server.
 
 use std::cell::RefCell;
 use std::io;
@@ -14,17 +15,17 @@ use crate::net::{Net, Stream};
 use crate::node::{NodeError, REDIS_PORT, spawn};
 use crate::system::Fsync;
 
-/// What a process knows of its own end.
+/// Signals that the Redis process must exit because of a disk error.
 #[derive(Default)]
 struct Shutdown {
-    /// Why nobody can know any more what is durable.
+    /// The error after which it is unknown which data is durable.
     error: RefCell<Option<NodeError>>,
     signal: Notify,
 }
 
 impl Shutdown {
-    /// The process ends: as Redis does when its append-only file can't be written or synced. What it has in memory and not in
-    /// the file must not be shown to anybody.
+    /// Shuts the process down, as Redis does when it cannot write or sync its append-only file. Clients must never see
+    /// data that is in memory but not in the file.
     fn trigger(&self, error: NodeError) {
         tracing::error!("could not write the append-only file: {error}");
         self.error.borrow_mut().get_or_insert(error);
@@ -36,8 +37,9 @@ impl Shutdown {
     }
 }
 
-/// Serves `redis` on [`REDIS_PORT`] of `net`'s host until the host is stopped, or what was executed can't be made durable: an
-/// `Err`, which ends the process. (With [`Fsync::EverySecond`] a real one would only refuse writes until it can again.)
+/// Serves `redis` on [`REDIS_PORT`] until the host is stopped. Returns an error, which ends the process, if a write
+/// cannot be made durable. With [`Fsync::EverySecond`], a real Redis would instead reject writes until the disk
+/// recovers.
 pub async fn serve(net: Net, redis: Embedded, fsync: Fsync) -> Result<(), NodeError> {
     let listener = net.listen(REDIS_PORT).await?;
     let shutdown = Rc::new(Shutdown::default());
@@ -67,8 +69,8 @@ pub async fn serve(net: Net, redis: Embedded, fsync: Fsync) -> Result<(), NodeEr
     }
 }
 
-/// With [`Fsync::Always`] no reply leaves, reads included, before what it saw is durable: a reader must never learn of a
-/// write that a power loss then takes back.
+/// Serves one connection. With [`Fsync::Always`], every reply waits until the data that it reflects is durable. This
+/// includes reads, because a client must never see a write that a power loss can undo.
 async fn serve_connection(mut stream: Stream, redis: Embedded, fsync: Fsync, shutdown: &Shutdown) -> io::Result<()> {
     let mut session = Session::default();
     let mut received = BytesMut::with_capacity(1024);

@@ -1,4 +1,4 @@
-//! The data: keys and their values, and a version per key for `WATCH`.
+//! The Redis keyspace: the keys, their values, and a version per key for `WATCH`.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -30,12 +30,12 @@ impl Value {
     }
 }
 
-/// One kind of value, so that reading and editing under a type check is written once.
+/// A Redis value type. This trait lets type-checked reads and edits be implemented once for all types.
 pub(super) trait ValueType: Default + Sized {
     fn of(value: &Value) -> Option<&Self>;
     fn take(value: Value) -> Result<Self, Value>;
     fn wrap(self) -> Value;
-    /// Redis has no empty list, hash or set: a key that becomes one is gone.
+    /// Returns `true` if the key must be deleted. Redis never stores an empty list, hash or set.
     fn vanishes(&self) -> bool;
 }
 
@@ -64,16 +64,17 @@ kind!(List, List::is_empty);
 kind!(Hash, Hash::is_empty);
 kind!(Set, Set::is_empty);
 
-/// The keys of the one database.
+/// The contents of the server's only database.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Keyspace {
     entries: BTreeMap<Bytes, Value>,
-    /// Of every key that ever changed, deleted ones too: a delete must be seen by `WATCH`.
+    /// The version of every key that was ever modified. Deleted keys are included, because `WATCH` must detect a
+    /// delete.
     versions: BTreeMap<Bytes, u64>,
     change_count: u64,
 }
 
-/// Equal data; how often it changed is history, and a replay of the log has another.
+/// Compares only the data. Versions are ignored, because replaying the log produces different versions.
 impl PartialEq for Keyspace {
     fn eq(&self, other: &Keyspace) -> bool {
         self.entries == other.entries
@@ -83,12 +84,13 @@ impl PartialEq for Keyspace {
 impl Eq for Keyspace {}
 
 impl Keyspace {
-    /// How many changes there have been: grows with each, so that a write is distinguished from a read.
+    /// Returns the total number of modifications. Comparing it before and after a command shows whether the command
+    /// wrote anything.
     pub(super) fn change_count(&self) -> u64 {
         self.change_count
     }
 
-    /// The change that last touched `key`, 0 if none did.
+    /// Returns the sequence number of the last modification to `key`, or 0 if the key was never modified.
     pub(super) fn version(&self, key: &Bytes) -> u64 {
         self.versions.get(key).copied().unwrap_or(0)
     }
@@ -109,14 +111,14 @@ impl Keyspace {
         self.entries.contains_key(key)
     }
 
-    /// The value of `key` if it is of this kind, `None` if there is none; a refusal for another kind.
+    /// Returns the value of `key`, or `None` if the key does not exist. Fails if the value has a different type.
     pub(super) fn read<K: ValueType>(&self, key: &Bytes) -> Result<Option<&K>, CommandError> {
         let value = self.entries.get(key);
         value.map(|value| K::of(value).ok_or(CommandError::WRONG_TYPE)).transpose()
     }
 
-    /// Edits the value of `key`, an empty one if there is none. `edit` returns its result and
-    /// whether it changed anything; only then is the key touched.
+    /// Calls `edit` on the value of `key`, or on an empty value if the key does not exist. `edit` returns its result
+    /// and whether it changed the value. The key's version increases only if the value changed.
     pub(super) fn edit<K: ValueType, R>(
         &mut self,
         key: &Bytes,
@@ -141,13 +143,13 @@ impl Keyspace {
         Ok(result)
     }
 
-    /// Sets `key`, whatever it held before.
+    /// Sets `key`, replacing any existing value of any type.
     pub(super) fn put(&mut self, key: &Bytes, value: Value) {
         self.entries.insert(key.clone(), value);
         self.bump_version(key);
     }
 
-    /// Removes `key`; what it held.
+    /// Removes `key` and returns its value.
     pub(super) fn remove(&mut self, key: &Bytes) -> Option<Value> {
         let removed_value = self.entries.remove(key);
         if removed_value.is_some() {
@@ -156,7 +158,8 @@ impl Keyspace {
         removed_value
     }
 
-    /// Removes every key. One change even when there was none: Redis logs that `FLUSHALL` too.
+    /// Removes every key. This counts as a modification even if there are no keys, because Redis also logs such a
+    /// `FLUSHALL`.
     pub(super) fn clear(&mut self) {
         self.change_count += 1;
         for key in std::mem::take(&mut self.entries).into_keys() {

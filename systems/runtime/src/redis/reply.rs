@@ -1,25 +1,26 @@
-//! Replies in RESP2, and the refusals that commands share.
+//! RESP2 replies, and the error messages that commands share.
 
 use std::borrow::Cow;
 
 use bytes::{BufMut, Bytes, BytesMut};
 
-/// One reply. Not `redis_protocol`'s frame: RESP2 has two nulls (`$-1` and `*-1`), that frame has one.
+/// A RESP2 reply. The frame type in `redis_protocol` is not used because it has only one null, while RESP2 has two
+/// (`$-1` and `*-1`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// `+OK` and its like.
+    /// A simple string, such as `+OK`.
     Status(Cow<'static, str>),
-    /// `-ERR …`: the code and the message.
+    /// An error, such as `-ERR …`. The text includes the error code and the message.
     Error(Cow<'static, str>),
     /// A signed integer.
     Integer(i64),
-    /// A string of bytes.
+    /// A bulk string of arbitrary bytes.
     Bulk(Bytes),
-    /// The absence of a string (`$-1`).
+    /// The null bulk string (`$-1`).
     Null,
-    /// The absence of an array (`*-1`): what `EXEC` answers when a watched key has changed.
+    /// The null array (`*-1`), which `EXEC` returns if a watched key has changed.
     NullArray,
-    /// Replies in order.
+    /// An array of replies.
     Array(Vec<Reply>),
 }
 
@@ -43,7 +44,7 @@ impl Reply {
         Reply::Array(values.into_iter().map(Reply::Bulk).collect())
     }
 
-    /// Appends this reply as RESP2.
+    /// Appends the RESP2 encoding of this reply to `out`.
     pub fn encode(&self, out: &mut BytesMut) {
         match self {
             Reply::Status(text) => put_line(out, b'+', text),
@@ -74,7 +75,7 @@ pub(super) fn put_bulk(out: &mut BytesMut, bytes: &[u8]) {
     out.put_slice(b"\r\n");
 }
 
-/// Why a command did nothing, in Redis's own words.
+/// The error for a command that had no effect, with the same message that Redis uses.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct CommandError(pub(super) Cow<'static, str>);
 
@@ -106,10 +107,10 @@ impl From<CommandError> for Reply {
     }
 }
 
-/// What a command ends with.
+/// The result of a command handler.
 pub(super) type CommandResult = Result<Reply, CommandError>;
 
-/// Redis's strict integers: no plus sign, no leading zero, no space, no `-0`.
+/// Parses an integer as strictly as Redis does, rejecting a plus sign, leading zeros, spaces and `-0`.
 pub(super) fn parse_integer(bytes: &[u8]) -> Option<i64> {
     let text = std::str::from_utf8(bytes).ok()?;
     let value: i64 = text.parse().ok()?;

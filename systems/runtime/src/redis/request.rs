@@ -1,4 +1,5 @@
-//! Requests in RESP2: an array of bulk strings, as every client library sends them.
+//! Parses and encodes RESP2 requests. A request is an array of bulk strings, which is the format that all client
+//! libraries send.
 
 use std::fmt;
 
@@ -8,13 +9,13 @@ use redis_protocol::resp2::types::RangeFrame;
 
 use super::reply::{Reply, put_bulk, put_line};
 
-/// The bytes are not a request. The connection can't be used any further: answer
-/// [`ProtocolError::reply`] and close it, as Redis does.
+/// The received bytes are not a valid request. The connection is unusable, so send [`ProtocolError::reply`] and close
+/// it, as Redis does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProtocolError(String);
 
 impl ProtocolError {
-    /// What Redis would say before it closes the connection.
+    /// Returns the error reply that Redis sends before it closes the connection.
     pub fn reply(&self) -> Reply {
         Reply::Error(format!("ERR Protocol error: {}", self.0).into())
     }
@@ -28,8 +29,8 @@ impl fmt::Display for ProtocolError {
 
 impl std::error::Error for ProtocolError {}
 
-/// Takes the first whole request off the front of `received`; `None` while it is incomplete.
-/// An empty request is passed over, as Redis does.
+/// Removes the first complete request from `received` and returns it, or returns `None` if more bytes are needed. Empty
+/// requests are skipped, as in Redis.
 pub fn take_request(received: &mut BytesMut) -> Result<Option<Vec<Bytes>>, ProtocolError> {
     loop {
         let Some((request, length)) = parse_request(received)? else {
@@ -42,9 +43,10 @@ pub fn take_request(received: &mut BytesMut) -> Result<Option<Vec<Bytes>>, Proto
     }
 }
 
-/// The first request in `bytes` and its length; `None` if it is incomplete.
+/// Parses the first request in `bytes` and returns it with its encoded length, or returns `None` if the request is
+/// incomplete.
 ///
-/// The arguments are copied: a value that is kept must not keep a whole receive buffer alive.
+/// The arguments are copied so that a stored value does not keep the whole receive buffer alive.
 pub(super) fn parse_request(bytes: &[u8]) -> Result<Option<(Vec<Bytes>, usize)>, ProtocolError> {
     if let Some(&first_byte) = bytes.first()
         && first_byte != b'*'
@@ -68,7 +70,7 @@ pub(super) fn parse_request(bytes: &[u8]) -> Result<Option<(Vec<Bytes>, usize)>,
     Ok(Some((request?, length)))
 }
 
-/// Appends `request` as RESP2: the form of a request on the wire and in the append-only log.
+/// Appends the RESP2 encoding of `request` to `out`. The network and the append-only log use the same format.
 pub fn encode_request(request: &[impl AsRef<[u8]>], out: &mut BytesMut) {
     put_line(out, b'*', &request.len().to_string());
     for argument in request {

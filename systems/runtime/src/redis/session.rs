@@ -1,11 +1,11 @@
-//! What the server keeps for one connection: its transaction and the keys that it watches.
+//! The server's per-connection state: the open transaction and the watched keys.
 
 use bytes::Bytes;
 
 use super::keyspace::Keyspace;
 
-/// One connection, from accept to close. Make a new one for each; drop it with the connection,
-/// which discards an open transaction as Redis does.
+/// The state of one client connection. Create a session for each connection and drop it when the connection closes.
+/// Dropping a session discards any open transaction, as in Redis.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Session {
     pub(super) transaction: Option<Transaction>,
@@ -14,16 +14,16 @@ pub struct Session {
     watched_versions: Vec<(Bytes, u64)>,
 }
 
-/// The commands since `MULTI`.
+/// The commands that have been queued since `MULTI`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Transaction {
     pub(super) queue: Vec<Vec<Bytes>>,
-    /// A command was refused before it could be queued: `EXEC` may run nothing.
+    /// Whether a command was rejected before it could be queued. If so, `EXEC` must not run any command.
     pub(super) aborted: bool,
 }
 
 impl Session {
-    /// Whether the host should close this connection after the last reply (`QUIT`).
+    /// Returns `true` if the client sent `QUIT`, so the host should close the connection after the last reply.
     pub fn is_closing(&self) -> bool {
         self.closing
     }
@@ -40,12 +40,12 @@ impl Session {
         self.watched_versions.clear();
     }
 
-    /// Whether a watched key was touched since, by whomever, this session included.
+    /// Returns `true` if any session, including this session, has modified a key since it was watched.
     pub(super) fn is_dirty(&self, keyspace: &Keyspace) -> bool {
         self.watched_versions.iter().any(|(key, version)| keyspace.version(key) != *version)
     }
 
-    /// A refusal before queueing: the transaction, if there is one, can no longer be executed.
+    /// Marks the open transaction, if any, as aborted because a command was rejected before it could be queued.
     pub(super) fn abort(&mut self) {
         if let Some(transaction) = &mut self.transaction {
             transaction.aborted = true;

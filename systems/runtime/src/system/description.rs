@@ -1,45 +1,45 @@
-//! How a system answers, and how that leads to the anomalies that it can show: its reports explain a failure by it. It stands beside
-//! the system's own code, so that who adds a system adds its explanation with it.
+//! Describes how a system works and how that design leads to anomalies. Reports use these descriptions to explain
+//! failures. Each description is defined next to the system's code, so a new system comes with its own explanation.
 #[doc(hidden)]
 pub use crate::compat::in_system_description::*;
-/// Among a failure's anomalies: every cycle of transactions, whichever of Adya's letters it has (`G0`, `G1c`, `G-single`,
-/// `G2-item`).
+/// An entry in [`Failure::anomalies`] that matches every kind of transaction cycle in Adya's classification (`G0`,
+/// `G1c`, `G-single`, `G2-item`).
 pub const CYCLE: &str = "cycle";
 
-/// How a system works, for somebody who has just seen it break, or hold.
+/// An explanation of how a system works and fails, for the reader of a run's report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SystemDescription {
-    /// How it answers reads and writes, in a few sentences.
+    /// How the system handles reads and writes, in a few sentences.
     pub mechanism: &'static str,
-    /// What can go wrong with that, the likeliest first.
+    /// The ways in which the mechanism can fail, with the most likely first.
     pub failures: &'static [Failure],
 }
 
-/// A way from the mechanism to an anomaly.
+/// A sequence of events that leads from a system's mechanism to an anomaly.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Failure {
-    /// The anomalies that it explains, by the names that checkers give them (`stale-read`, `lost`).
+    /// The anomalies that this failure explains, using the checkers' names (such as `stale-read` or `lost`).
     pub anomalies: &'static [&'static str],
-    /// What happens, step by step.
+    /// The sequence of events, one step per entry.
     ///
-    /// A step that needs a fault starts with a tag and may have alternatives, for example
-    /// `[if partition] The update is blocked. [else if pause] The sender is paused. [else] The update is late.`
-    /// A report uses the first alternative that fits the faults of the run, and skips the failure if none fits. The conditions are
-    /// `partition`, `delay`, `reordering`, `duplication`, `crash`, `power-loss`, `pause` and `skew`.
+    /// A step that needs a fault starts with a tag and may have alternatives, for example `[if partition] The update is
+    /// blocked. [else if pause] The sender is paused. [else] The update is late.` A report uses the first alternative
+    /// that fits the faults of the run, and skips the failure if none fits. The conditions are `partition`, `delay`,
+    /// `reordering`, `duplication`, `crash`, `power-loss`, `pause` and `skew`.
     pub steps: &'static [&'static str],
-    /// What would have prevented it.
+    /// The fix that would have prevented the failure.
     pub remedy: &'static str,
-    /// The variant that has the remedy, by its name on the command line.
+    /// The command-line name of the variant that has the fix.
     pub variant: Option<&'static str>,
-    /// What the remedy costs.
+    /// The cost of the fix.
     pub cost: &'static str,
 }
 
-/// What a read that shows an old state comes out as, by what is read.
+/// The anomalies that a stale read can cause, depending on the data that is read.
 pub const STALE_READ_ANOMALIES: &[&str] =
     &["stale-read", "non-linearizable", "below-lower-bound", "inexact-final-read", "lost", "went-back"];
 
-/// What acknowledged writes that are gone come out as.
+/// The anomalies that lost acknowledged writes can cause.
 pub const LOST_WRITE_ANOMALIES: &[&str] = &[
     "lost",
     "stale-read",
@@ -60,7 +60,8 @@ pub const LOST_WRITE_ANOMALIES: &[&str] = &[
     "stale-token-accepted",
 ];
 
-/// What nodes that contradict one another come out as. Clients may notice the same failure later, by another name.
+/// The anomalies that indicate a disagreement between nodes. Clients may later observe the same failure as a different
+/// anomaly.
 const CROSS_NODE_ANOMALIES: [&str; 6] = [
     "two-entries-at-one-index",
     "two-leaders-in-one-term",
@@ -70,7 +71,7 @@ const CROSS_NODE_ANOMALIES: [&str; 6] = [
     "forgotten-promise",
 ];
 
-/// What a request that is done twice, or after its client was told that it failed, comes out as.
+/// The anomalies that a request can cause if it is executed twice, or after it was reported as failed.
 pub const DUPLICATE_EXECUTION_ANOMALIES: &[&str] = &[
     "above-upper-bound",
     "inexact-final-read",
@@ -83,7 +84,7 @@ pub const DUPLICATE_EXECUTION_ANOMALIES: &[&str] = &[
     CYCLE,
 ];
 
-/// What transactions that see, or leave, each other's halves come out as.
+/// The anomalies that partially visible or partially applied transactions can cause.
 pub const TORN_TRANSACTION_ANOMALIES: &[&str] = &[
     "torn-swap",
     "fractured-read",
@@ -96,15 +97,15 @@ pub const TORN_TRANSACTION_ANOMALIES: &[&str] = &[
 ];
 
 impl SystemDescription {
-    /// No explanation yet.
+    /// An empty description, for a system that has no explanation yet.
     pub const NONE: SystemDescription = SystemDescription { mechanism: "", failures: &[] };
 
-    /// The failure that explains an anomaly best, if one does.
+    /// Returns the failure that best explains an anomaly, if any.
     pub fn best_explanation(&self, anomaly: &str) -> Option<&'static Failure> {
         self.explanations(anomaly).next()
     }
 
-    /// The failures that explain an anomaly, the likeliest first.
+    /// Returns the failures that explain an anomaly, with the most likely first.
     pub fn explanations<'a>(&self, anomaly: &'a str) -> impl Iterator<Item = &'static Failure> + use<'a> {
         let matches_anomaly = move |listed: &str| listed == anomaly || (listed == CYCLE && anomaly.starts_with('G'));
         let failures = self.failures;

@@ -1,5 +1,5 @@
-//! What a system is, as data: its name, what it serves, what it stands on, what it promises and how a node of it starts.
-//! [`story`] says in words how it comes to fail.
+//! Describes a system as data: its name, supported operations, dependencies, guarantees and startup function. The
+//! [`story`] module explains how a system fails.
 
 pub mod description;
 
@@ -7,27 +7,27 @@ use crate::node::{Node, NodeFuture};
 use crate::redis::aof::TornTransaction;
 use crate::system::description::SystemDescription;
 
-/// The consistency that a system promises, or gives.
+/// A consistency model that a system claims or provides.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// As if every operation took effect at one instant between its invocation and its completion.
+    /// Every operation appears to take effect at one instant between its invocation and its completion.
     Linearizable,
-    /// As if all operations took effect one after another, those of each process in its own order.
+    /// All operations appear to take effect in a single order that respects the order of each process.
     Sequential,
-    /// The writes of an object happen in one order; a read may show an earlier state of it.
+    /// The writes to an object take effect in a single order, but a read may return an earlier state.
     Timeline,
-    /// Whoever sees an operation also sees every operation that it depends on.
+    /// A process that observes an operation also observes every operation that it depends on.
     Causal,
-    /// As if transactions ran one after the other.
+    /// Transactions appear to run one at a time.
     Serializable,
-    /// Nodes that have received the same updates show the same state.
+    /// Nodes that have received the same updates return the same state.
     Eventual,
-    /// What one node sends to another arrives in order (PRAM, for each pair).
+    /// Messages from one node to another arrive in order (PRAM for each pair of nodes).
     Fifo,
 }
 
 impl Level {
-    /// As a sentence says it: `linearizable`.
+    /// Returns the model's name for use in a sentence, such as `linearizable`.
     pub fn description(self) -> &'static str {
         match self {
             Level::Linearizable => "linearizable",
@@ -41,8 +41,8 @@ impl Level {
     }
 }
 
-/// The fault families that every system has to live with, unless its row says otherwise: cuts of every kind, links that are
-/// slow or do harm to single messages, and nodes that stop, come back, or have wrong clocks.
+/// The fault families that every system must tolerate unless its claims state otherwise. They cover all kinds of
+/// partitions, slow links, faults that affect individual messages, pauses, crashes, power loss and clock skew.
 pub const MINIMUM: &[&str] = &[
     "none",
     "partition",
@@ -59,7 +59,8 @@ pub const MINIMUM: &[&str] = &[
     "power-loss",
 ];
 
-/// [`MINIMUM`] for a system that does not live with one of them; of another name it panics while compiling.
+/// Returns [`MINIMUM`] without one fault family. Panics if `family` is not in the list, which is a compile error in a
+/// constant.
 pub const fn minimum_without(family: &str) -> [&'static str; MINIMUM.len() - 1] {
     let mut remaining = ["none"; MINIMUM.len() - 1];
     let (mut index, mut kept_count) = (0, 0);
@@ -74,7 +75,7 @@ pub const fn minimum_without(family: &str) -> [&'static str; MINIMUM.len() - 1] 
     remaining
 }
 
-/// Whether two names are the same; `==` can't be asked while compiling.
+/// Compares two strings. `==` is not available in a `const fn`.
 const fn str_eq(a: &str, b: &str) -> bool {
     let (a, b) = (a.as_bytes(), b.as_bytes());
     let mut index = 0;
@@ -84,58 +85,58 @@ const fn str_eq(a: &str, b: &str) -> bool {
     index == a.len() && index == b.len()
 }
 
-/// What a promise is made under.
+/// A consistency guarantee and the faults under which it applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Claim {
-    /// What is promised.
+    /// The consistency model that is guaranteed.
     pub level: Level,
-    /// The fault families under which it is promised.
+    /// The fault families under which the guarantee applies.
     pub under: &'static [&'static str],
-    /// Whether it is deliberately more than the system can hold.
+    /// Whether the system deliberately violates this claim, so that the checkers are expected to find a bug.
     pub weakened: bool,
 }
 
-/// What clients can ask of a system.
+/// A feature that a system supports for its clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Offer {
-    /// Create a link under the code of its url, and follow it.
+    /// Creating a link whose code is derived from its URL, and following it.
     Links,
-    /// Re-target a link.
+    /// Changing a link's target.
     Retarget,
-    /// Claim an alias that nobody has.
+    /// Claiming an alias that is not taken.
     Claim,
-    /// Keep whoever else was given an alias beside the winner, and show them.
+    /// Retaining the losing claims for an alias next to the winner, and returning them.
     Siblings,
-    /// Re-target a link only if it has a known target.
+    /// Changing a link's target only if it has an expected value.
     CompareAndSet,
-    /// Delete a link.
+    /// Deleting a link.
     Delete,
-    /// Count how often a link was followed.
+    /// Counting how often a link was followed.
     Count,
-    /// Run several steps on links as one.
+    /// Running several operations on links as one transaction.
     Transactions,
-    /// Take and give back locks.
+    /// Acquiring and releasing locks.
     Locks,
-    /// Count pings, each node its own, and show everybody's.
+    /// Counting pings on each node, and reporting the counts of all nodes.
     Pings,
-    /// Something else, in words: what a user's own system offers to a user's own workload.
+    /// A named custom feature that a user-defined system provides for a user-defined workload.
     Other(&'static str),
-    /// Have a job act that only one node at a time may do.
+    /// Running a singleton job, which only one node at a time may perform.
     Job,
-    /// Count the words of texts.
+    /// Counting the words in texts.
     WordCounts,
-    /// Give processes global names, and call them.
+    /// Registering processes under global names, and calling them.
     Names,
-    /// Give jobs to named processes, wherever they run.
+    /// Submitting jobs to named processes, regardless of which node runs them.
     Children,
-    /// Join groups, leave them, and show who is there.
+    /// Joining and leaving process groups, and listing their members.
     Groups,
-    /// Send messages from node to node.
+    /// Sending messages between nodes.
     Mail,
 }
 
 impl Offer {
-    /// As a sentence names it: `compare-and-set`.
+    /// Returns the feature's name for use in a sentence, such as `compare-and-set`.
     pub fn description(self) -> &'static str {
         match self {
             Offer::Links => "links",
@@ -158,7 +159,7 @@ impl Offer {
         }
     }
 
-    /// Everything that the link shortener's HTTP interface has.
+    /// All features of the link shortener's HTTP API.
     pub const ALL_SHORTENER_FEATURES: &'static [Offer] = &[
         Offer::Links,
         Offer::Retarget,
@@ -171,19 +172,20 @@ impl Offer {
     ];
 }
 
-/// When Redis makes its append-only file durable: its own `appendfsync` setting.
+/// When Redis syncs its append-only file to disk. This corresponds to the `appendfsync` setting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fsync {
-    /// Before any reply leaves.
+    /// Redis syncs before every reply.
     Always,
-    /// The same, by a Redis that leaves a transaction open in its file which a power loss tore: any before valkey-io/valkey#4342.
+    /// Redis syncs before every reply, but recovery from a power loss leaves a torn transaction open in the file. All
+    /// versions before valkey-io/valkey#4342 behave this way.
     AlwaysLeavingOpen,
-    /// Once a second.
+    /// Redis syncs once per second.
     EverySecond,
 }
 
 impl Fsync {
-    /// What becomes of a transaction that a power loss tore.
+    /// Returns how recovery handles a transaction that was torn by a power loss.
     pub fn torn_transaction_policy(self) -> TornTransaction {
         if self == Fsync::AlwaysLeavingOpen { TornTransaction::LeftOpen } else { TornTransaction::CutOff }
     }
@@ -213,31 +215,33 @@ impl Fsync {
 /// ```
 #[derive(Clone, Copy)]
 pub struct System {
-    /// Its name on the command line.
+    /// The system's name on the command line.
     pub name: &'static str,
-    /// What it is, in one line.
+    /// A one-line description of the system.
     pub about: &'static str,
-    /// What it gives up for what it promises, in one line.
+    /// A one-line description of the trade-off that the system makes for its guarantees.
     pub gives_up: &'static str,
-    /// Where its algorithm is described.
+    /// The paper or documentation that describes the system's algorithm.
     pub source: &'static str,
-    /// What clients can ask of it.
+    /// The features that the system supports.
     pub offers: &'static [Offer],
-    /// The Redis host that it stands on, if any.
+    /// The sync policy of the Redis host that the system uses, or `None` if it needs no Redis host.
     pub redis: Option<Fsync>,
-    /// Whether one of its nodes leads and says so to the [`crate::node::monitor::InvariantMonitor`], each time in a term of its own:
-    /// faults that aim at the leader hit any node of other systems.
+    /// Whether the system has a leader that reports each of its terms to the
+    /// [`crate::node::monitor::InvariantMonitor`]. If this is `false`, faults that target the leader hit an arbitrary
+    /// node.
     pub leads: bool,
-    /// What it promises, the strongest first.
+    /// The system's guarantees, with the strongest first.
     pub claims: &'static [Claim],
-    /// How it works and how it fails, for its reports.
+    /// An explanation of how the system works and how it fails, for use in reports.
     pub story: SystemDescription,
-    /// Starts a node; called again after every crash.
+    /// Starts a node. This function is called again after every crash.
     pub start: fn(Node) -> NodeFuture,
 }
 
 impl System {
-    /// A system that offers nothing and promises nothing: a base for `System { name, offers, claims, ..System::new(name, start) }`.
+    /// Creates a system with no features and only a minimal claim. Use it as a base, as in `System { name, offers,
+    /// claims, ..System::new(name, start) }`.
     pub const fn new(name: &'static str, start: fn(Node) -> NodeFuture) -> System {
         System {
             name,
@@ -253,8 +257,8 @@ impl System {
         }
     }
 
-    /// The claim that covers these fault families: the strongest that is made under all of them. `None` if the system
-    /// does not say what it is then.
+    /// Returns the strongest claim that applies under all of these fault families, or `None` if no claim covers them
+    /// all.
     pub fn claim_under(&self, families: &[&str]) -> Option<&'static Claim> {
         self.claims.iter().find(|claim| families.iter().all(|family| claim.under.contains(family)))
     }

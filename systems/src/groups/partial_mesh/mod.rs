@@ -1,14 +1,14 @@
-//! `groups-partial-mesh`: the same groups, but every node speaks with a few others only, and what it hears it passes on.
+//! `groups-partial-mesh`: process groups in which each node talks to only a few neighbors, which relay its updates.
 //!
-//! In a full mesh each node watches all others, so that a cluster sends the square of its size. Here each has an active view of about
-//! log n neighbours, as in `HyParView`, and a neighbour that does not answer is replaced from the passive view. That is everybody else: a
-//! node keeps a record of each anyway. Who lives is known from the beats that neighbours pass on: a node whose count has stopped to rise
-//! is not shown.
+//! In a full mesh, every node monitors every other node, so traffic grows with the square of the cluster size. Here,
+//! each node has an active view of about log n neighbors, as in `HyParView`. An unresponsive neighbor is replaced from
+//! the passive view. The passive view contains all other nodes, because a node already keeps a record for each of them.
+//! Neighbors gossip heartbeat counters, and a node's members are hidden once its counter stops increasing.
 //!
-//! | part | what it is | where it is described |
+//! | Module | Purpose | Source |
 //! |---|---|---|
-//! | `overlay` | the neighbours | Leitão, Pereira and Rodrigues 2007, "HyParView"; Partisan |
-//! | `records` | what each node said last, and whether it lives | van Renesse, Minsky and Hayden 1998, "A Gossip-Style Failure Detection Service" |
+//! | `overlay` | Selects the neighbors | Leitão, Pereira and Rodrigues 2007, "HyParView"; Partisan |
+//! | `records` | Tracks each node's latest members and liveness | van Renesse, Minsky and Hayden 1998, "A Gossip-Style Failure Detection Service" |
 
 mod overlay;
 mod records;
@@ -33,7 +33,7 @@ use crate::system::description::SystemDescription;
 use overlay::Overlay;
 use records::{Digest, Record, Records};
 
-/// The system: all agree in the end, a little later than in a full mesh.
+/// The partial-mesh system. All nodes eventually agree, slightly later than in a full mesh.
 pub const GROUPS_PARTIAL_MESH: System = System {
     name: "groups-partial-mesh",
     about: "`groups` on a partial mesh: each node monitors a few neighbors, which relay updates",
@@ -49,31 +49,33 @@ pub const GROUPS_PARTIAL_MESH: System = System {
     ..GROUPS
 };
 
-/// How often neighbours compare what they know.
+/// The interval between anti-entropy rounds with the neighbors.
 const GOSSIP_INTERVAL: Duration = Duration::from_millis(100);
 
-/// What neighbours say to each other.
+/// A request from one node to another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum GossipRequest {
-    /// Be my neighbour; urgently, if I have none.
+    /// A request to become neighbors. The receiver must accept an `urgent` request, which comes from a node that has no
+    /// neighbors or is probing a silent node.
     Neighbour { urgent: bool },
-    /// This is what I know of everybody: what do you know that is newer?
+    /// Sends the sender's digest and requests any newer records.
     Compare(Digest),
-    /// A node says this of itself.
+    /// Announces a new record for the named node.
     News(Arc<str>, Record),
 }
 
-/// What they answer.
+/// The response to a [`GossipRequest`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum GossipResponse {
-    /// Whether the two are neighbours now.
+    /// Whether the receiver accepted the sender as a neighbor.
     Neighbour(bool),
-    /// Whether we are neighbours, what I know, and what of it you lack.
+    /// Whether the two nodes are still neighbors, the responder's digest, and the records that the requester lacks.
     Compared(bool, Digest, Vec<(Arc<str>, Record)>),
+    /// Acknowledges an announced record.
     Noted,
 }
 
-/// A node; clones are the same.
+/// A handle to one node of the mesh. Clones share the same state.
 #[derive(Clone, Debug)]
 struct Mesh {
     node_id: Arc<str>,
@@ -111,8 +113,8 @@ fn start(mut node: Node) -> NodeFuture {
 }
 
 impl Mesh {
-    /// Beats, compares with the neighbours, and looks for another one where some are missing. `all_peers` are the names
-    /// that the cluster was started with.
+    /// Periodically increments the heartbeat counter, runs anti-entropy with each neighbor, and looks for a new
+    /// neighbor if needed. `all_peers` lists the peers that the cluster was started with.
     async fn run_gossip_loop(self, all_peers: Vec<Arc<str>>) {
         loop {
             let (neighbors, candidate) = {
@@ -122,7 +124,7 @@ impl Mesh {
                 let candidate = state.overlay.choose_candidate(&all_peers, &silent_peers, &mut state.rng);
                 (state.overlay.neighbors(), candidate)
             };
-            // Nobody waits for one that does not answer: the next beat would be late.
+            // Each exchange runs in its own task, so an unresponsive neighbor cannot delay the next heartbeat.
             for neighbor in neighbors {
                 spawn(self.clone().sync_with_neighbor(neighbor));
             }
@@ -187,7 +189,7 @@ impl Mesh {
         }
     }
 
-    /// Learns what a node says of itself, and passes it on to those who may not know it, if it is news.
+    /// Stores `record` if it is newer, and then relays it to the neighbors that may not have it yet.
     fn merge_and_relay(&self, state: &mut State, from: &Arc<str>, node: &Arc<str>, record: &Record) {
         if state.records.merge_record(node, record.clone()) {
             let recipients = state.overlay.neighbors().into_iter().filter(|other| other != from && other != node);
@@ -202,7 +204,7 @@ impl Mesh {
         }
     }
 
-    /// Changes the node's own members, and tells the neighbours.
+    /// Applies `change` to the local members of `group` and sends the new record to the neighbors.
     fn update_members<R>(&self, group: &str, change: impl FnOnce(&mut BTreeSet<String>) -> R) -> R {
         let (result, record, neighbors) = {
             let state = &mut *self.state();

@@ -1,4 +1,6 @@
-//! The neighbours of a node: the active view of `HyParView`. Links are for both: whoever drops one says so when they compare the next time.
+//! A node's set of neighbors, which `HyParView` calls the active view.
+//!
+//! Links are symmetric. When a node drops a neighbor, the neighbor finds out in the next anti-entropy round.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -6,16 +8,16 @@ use std::sync::Arc;
 use rand::Rng;
 use rand::seq::IteratorRandom;
 
-/// A node that has enough neighbours still looks for one that it does not hear of, now and then: two halves that were cut apart would
-/// else never meet again. Cassandra's gossip does the same.
+/// A node probes a silent peer in one of this many rounds on average, even if its active view is full. Otherwise, the
+/// two sides of a healed partition would never reconnect. Cassandra's gossip does the same.
 const PROBE_ONE_IN: u32 = 3;
 
-/// The active view.
+/// The active view: the IDs of the node's current neighbors.
 #[derive(Debug, Default)]
 pub(super) struct Overlay(BTreeSet<Arc<str>>);
 
-/// How many neighbours a node has in a cluster of this size: about the logarithm, so that news reaches all in a few steps, and one more than
-/// would do, so that one may fail.
+/// Returns the maximum number of neighbors for a cluster of the given size. A logarithmic view lets updates reach every
+/// node in a few hops, and one extra neighbor tolerates a failure.
 fn max_neighbors(cluster_size: usize) -> usize {
     (cluster_size.max(2) - 1).ilog2() as usize + 1
 }
@@ -33,7 +35,7 @@ impl Overlay {
         self.0.len() < max_neighbors(cluster_size)
     }
 
-    /// Takes a neighbour in the place of any other, if there is no room.
+    /// Adds `node` as a neighbor. If the view is full, a random neighbor is evicted.
     pub(super) fn add(&mut self, node: &Arc<str>, cluster_size: usize, rng: &mut impl Rng) {
         if !self.contains(node) && !self.has_room(cluster_size) {
             let evicted = self.0.iter().choose(rng).cloned().expect("there is one where there is no room");
@@ -46,7 +48,7 @@ impl Overlay {
         self.0.remove(node);
     }
 
-    /// Whom to ask to be a neighbour, and whether urgently.
+    /// Chooses a peer to send a neighbor request to, if any. The flag is `true` if the request is urgent.
     pub(super) fn choose_candidate(
         &self,
         all_peers: &[Arc<str>],

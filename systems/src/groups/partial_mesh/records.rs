@@ -1,4 +1,5 @@
-//! What every node said of itself last, as one node knows it, and who lives: each counts its beats, and the others hear the count rise.
+//! One node's view of every node's members and liveness. A node is considered alive while its gossiped heartbeat
+//! counter keeps increasing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -7,28 +8,29 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-/// A node whose count has not risen for so long is not shown. Its beats pass a few neighbours on their way.
+/// A node's members are hidden if its heartbeat counter has not increased for this long. The timeout allows for
+/// heartbeats that travel several hops.
 const HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(700);
 
-/// What a node says of itself.
+/// The versioned list of local members that a node publishes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
-    /// In which incarnation, counted from 1, and how often its members had changed.
+    /// The node's incarnation (starting at 1) and the number of membership changes in that incarnation.
     version: (u64, u64),
     members: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl Record {
-    /// Its members in a group; `None` where none ever was.
+    /// Returns the node's members in `group`, or `None` if the record has no entry for the group.
     pub(super) fn members(&self, group: &str) -> Option<&BTreeSet<String>> {
         self.members.get(group)
     }
 }
 
-/// Of each node the version and the count that somebody knows.
+/// The latest known record version and heartbeat counter of each node.
 pub(super) type Digest = BTreeMap<Arc<str>, ((u64, u64), u64)>;
 
-/// All records.
+/// The latest known record of each node, keyed by node ID.
 #[derive(Debug)]
 pub(super) struct Records(BTreeMap<Arc<str>, NodeEntry>);
 
@@ -36,12 +38,12 @@ pub(super) struct Records(BTreeMap<Arc<str>, NodeEntry>);
 struct NodeEntry {
     record: Record,
     heartbeat_count: u64,
-    /// When that last rose.
+    /// The time at which `heartbeat_count` last increased or the record was replaced.
     last_updated: Instant,
 }
 
 impl Records {
-    /// Those of a node that has just started, and knows itself alone.
+    /// Creates the records of a newly started node, which knows only about itself.
     pub(super) fn new(local_id: &Arc<str>, incarnation: u64) -> Records {
         let record = Record { version: (incarnation, 0), ..Record::default() };
         Records(BTreeMap::from([(
@@ -50,18 +52,18 @@ impl Records {
         )]))
     }
 
-    /// How many nodes are known.
+    /// Returns the number of known nodes.
     pub(super) fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// The node itself lives.
+    /// Increments the local node's heartbeat counter.
     pub(super) fn increment_heartbeat(&mut self, local_id: &Arc<str>) {
         let local_entry = self.0.get_mut(local_id).expect("a node knows itself");
         (local_entry.heartbeat_count, local_entry.last_updated) = (local_entry.heartbeat_count + 1, Instant::now());
     }
 
-    /// Changes the node's own members of a group.
+    /// Applies `change` to the local members of `group`. Returns the closure's result and the new record.
     pub(super) fn update_members<R>(
         &mut self,
         local_id: &Arc<str>,
@@ -78,7 +80,7 @@ impl Records {
         self.0.iter().map(|(node, entry)| (node.clone(), (entry.record.version, entry.heartbeat_count))).collect()
     }
 
-    /// What is known here and not to whoever has this digest.
+    /// Returns the records that are missing from the peer's digest or are newer than the digest's version.
     pub(super) fn newer_than(&self, peer_digest: &Digest) -> Vec<(Arc<str>, Record)> {
         let is_newer = |node: &Arc<str>, entry: &NodeEntry| {
             peer_digest.get(node).is_none_or(|(version, _)| *version < entry.record.version)
@@ -87,20 +89,20 @@ impl Records {
         newer_entries.map(|(node, entry)| (node.clone(), entry.record.clone())).collect()
     }
 
-    /// Takes a record; whether it was news.
+    /// Stores `record` if it is newer than the known record for `node`. Returns `true` if the record was stored.
     pub(super) fn merge_record(&mut self, node: &Arc<str>, record: Record) -> bool {
         let entry = self.0.get(node);
         if entry.is_some_and(|entry| entry.record.version >= record.version) {
             return false;
         }
-        // Another incarnation begins to count anew.
+        // The heartbeat counter restarts at zero in each incarnation.
         let same_incarnation = entry.filter(|entry| entry.record.version.0 == record.version.0);
         let heartbeat_count = same_incarnation.map_or(0, |entry| entry.heartbeat_count);
         self.0.insert(node.clone(), NodeEntry { record, heartbeat_count, last_updated: Instant::now() });
         true
     }
 
-    /// Takes note of the beats that somebody heard of.
+    /// Adopts any higher heartbeat counters from a peer's digest. Counters from a different incarnation are ignored.
     pub(super) fn merge_heartbeats(&mut self, peer_digest: &Digest) {
         for (node, ((incarnation, _), heartbeat_count)) in peer_digest {
             let same_incarnation = self.0.get_mut(node).filter(|entry| entry.record.version.0 == *incarnation);
@@ -110,12 +112,12 @@ impl Records {
         }
     }
 
-    /// Those of `all_peers` that are not heard of.
+    /// Returns the nodes in `all_peers` that have no recent heartbeat.
     pub(super) fn silent_peers(&self, all_peers: &[Arc<str>]) -> Vec<Arc<str>> {
         all_peers.iter().filter(|node| !self.0.get(*node).is_some_and(NodeEntry::is_alive)).cloned().collect()
     }
 
-    /// The members of a group on all nodes that live.
+    /// Returns the members of `group` on all live nodes.
     pub(super) fn members(&self, local_id: &Arc<str>, group: &str) -> BTreeSet<String> {
         let live_entries = self.0.iter().filter(|(node, entry)| *node == local_id || entry.is_alive());
         live_entries.filter_map(|(_, entry)| entry.record.members(group)).flatten().cloned().collect()

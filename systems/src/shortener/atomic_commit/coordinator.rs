@@ -1,9 +1,9 @@
-//! A node as a coordinator: it takes a client's command to the shard that has its links, and a transaction over several shards
-//! through its phases.
+//! The coordinator role of a node. It routes a client's command to the shard that owns the links, and it drives a
+//! cross-shard transaction through its phases.
 //!
-//! A transaction first locks and reads everything (two-phase locking), then asks for votes, then decides. Abort is presumed:
-//! what has no record of a commit is aborted (Mohan and Lindsay 1983), so that only a commit has to be durable before it is
-//! told.
+//! A transaction first locks and reads all of its links (two-phase locking). The coordinator then collects votes and
+//! decides. The protocol uses presumed abort (Mohan and Lindsay 1983): a transaction without a commit record is
+//! aborted. Therefore only a commit decision must be durable before it is announced.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -26,13 +26,13 @@ use crate::shortener::session::SequenceNumbers;
 use crate::shortener::transaction::{TransactionView, Write, accessed_codes, written_codes};
 use crate::shortener::{MicroOperation, TransactionResult, Unavailable};
 
-/// How long a phase waits for its replies: all three are over before a client gives up.
+/// The timeout for the replies in one phase. All three phases finish before a client times out.
 const PHASE_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// How long a command that is all on one shard is waited for.
+/// The timeout for a command that involves only one shard.
 const SINGLE_SHARD_TIMEOUT: Duration = Duration::from_millis(600);
 
-/// The coordinator of one node; clones are the same.
+/// A node's transaction coordinator. Clones share the same state.
 #[derive(Clone)]
 pub(super) struct Coordinator {
     mesh: Mesh,
@@ -47,16 +47,18 @@ pub(super) struct Coordinator {
 #[derive(Debug, Default)]
 struct State {
     last_txn_number: u64,
-    /// Transactions that are not decided.
+    /// The transactions that have not been decided yet.
     undecided: BTreeSet<Txn>,
     committed: BTreeSet<Txn>,
 }
 
-/// Why a transaction was aborted: an answer for the client.
+/// The result of a transaction, as reported to the client. As the error type of a phase, it gives the reason for the
+/// abort.
 type TxnResult = Result<TransactionResult, Unavailable>;
 
 impl Coordinator {
-    /// A coordinator in a new incarnation that remembers what it decided to commit.
+    /// Creates the coordinator for a new incarnation of the node. `committed` holds the commit decisions recovered from
+    /// the journal.
     pub(super) fn new(
         mesh: Mesh,
         ring: Ring,
@@ -77,7 +79,7 @@ impl Coordinator {
         }
     }
 
-    /// What it has decided.
+    /// Returns this coordinator's decision for the transaction.
     pub(super) fn decision(&self, txn: &Txn) -> Decision {
         let state = self.state();
         match (state.undecided.contains(txn), state.committed.contains(txn)) {
@@ -87,7 +89,7 @@ impl Coordinator {
         }
     }
 
-    /// Has a shard execute a command.
+    /// Executes a command on the shard of `owner`.
     async fn run_on_shard(&self, owner: &Arc<str>, command: Command) -> Result<Outcome, Unavailable> {
         let (pending, settled) = self.sequence_numbers.next();
         let session = (self.mesh.node_id.clone(), self.incarnation);
@@ -119,7 +121,8 @@ impl Coordinator {
         }
     }
 
-    /// Runs to its end whatever becomes of the client: a coordinator that stopped halfway would leave everybody in doubt.
+    /// Runs a cross-shard transaction in a separate task, so that it finishes even if the client disconnects. A
+    /// coordinator that stopped halfway would leave all participants in doubt.
     async fn transact_across_shards(
         &self,
         steps: Vec<MicroOperation>,
@@ -134,7 +137,7 @@ impl Coordinator {
                 this.mesh.reporter.report_decision(&txn, false);
                 this.broadcast_decision(locks_by_shard.keys(), &txn, false);
             }
-            // The client may have gone.
+            // The client may have disconnected.
             let _send_result = sender.send(result);
         });
         receiver.await.unwrap_or_else(|_| Err(Unavailable::MayTakeEffect("the coordinator ended".into())))
@@ -180,7 +183,7 @@ impl Coordinator {
         Ok(TransactionResult::Yes(results))
     }
 
-    /// Locks and reads all links.
+    /// Locks and reads all of the transaction's links.
     async fn read(
         &self,
         txn: &Txn,
@@ -208,7 +211,7 @@ impl Coordinator {
         Ok(view)
     }
 
-    /// Asks everybody for a vote; who only read says whether it still holds its locks.
+    /// Requests a vote from every participant. A read-only participant reports whether it still holds its locks.
     async fn prepare(
         &self,
         txn: &Txn,
@@ -233,14 +236,15 @@ impl Coordinator {
         Ok(())
     }
 
-    /// Tells everybody that all voted yes. Who does not answer in time has crashed, and will ask when it is back; false if
-    /// somebody has aborted alone, which only happens when that was not so.
+    /// Notifies every writing participant that all votes were yes. A participant that does not reply in time is assumed
+    /// to have crashed, and it queries the outcome after it restarts. Returns `false` if a participant has aborted
+    /// unilaterally, which happens only if that assumption was wrong.
     async fn pre_commit(&self, txn: &Txn, writers: impl Iterator<Item = &Arc<str>>) -> bool {
         let requests = writers.map(|owner| self.mesh.call(owner, Request::PreCommit(txn.clone()), PHASE_TIMEOUT));
         join_all(requests).await.iter().all(|reply| !matches!(reply, Ok(Reply::Vote(Vote::No))))
     }
 
-    /// Decides to commit: from when that is durable, nothing else can happen.
+    /// Decides to commit. The decision is irrevocable once it is durable.
     async fn record_commit(&self, txn: &Txn) {
         // Deliberate bug in `two-phase-commit-forgetful`.
         if self.rules.enforces(Rule::LogDecision) {
@@ -251,7 +255,8 @@ impl Coordinator {
         state.committed.insert(txn.clone());
     }
 
-    /// Tells the decision, once: who does not hear it will ask.
+    /// Sends the decision to `owners` without retrying. A participant that misses the decision queries the coordinator
+    /// later.
     fn broadcast_decision<'o>(&self, owners: impl Iterator<Item = &'o Arc<str>>, txn: &Txn, commit: bool) {
         for owner in owners {
             let (mesh, owner, request) = (self.mesh.clone(), owner.clone(), Request::End(txn.clone(), commit));
@@ -266,7 +271,7 @@ impl Coordinator {
     }
 }
 
-/// The name that says which shard executes a command.
+/// Returns the key that determines which shard executes the command.
 fn shard_key(command: &Command) -> &str {
     match command {
         Command::Create { code, .. }

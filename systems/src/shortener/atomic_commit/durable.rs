@@ -1,4 +1,5 @@
-//! What a node must not forget in a crash: its shard, what it has promised, and what it has decided (Gray 1978, section 5.8).
+//! The state that a node must keep across a crash: its shard, its yes votes and its commit decisions (Gray 1978,
+//! section 5.8).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,38 +10,39 @@ use super::message::Txn;
 use crate::shortener::machine::{Proposal, StateMachine};
 use crate::shortener::transaction::Write;
 
-/// A record of the journal. One file for both roles, so that one sync makes all of it durable.
+/// A journal record. The coordinator and the participant share one file, so a single sync makes the records of both
+/// roles durable.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Record {
-    /// The node is started for the so many-th time.
+    /// The node started. The value is the number of times it has started so far.
     #[serde(rename = "Life")]
     Incarnation(u64),
     /// A command was executed.
     Ran(Proposal),
     /// The participant has voted yes.
     Prepared(Txn, PreparedWrites),
-    /// The participant knows that all have voted yes.
+    /// The participant learned that all participants voted yes.
     PreCommitted(Txn),
-    /// The participant has carried out the decision.
+    /// The participant applied the decision: commit if `true`, abort if `false`.
     Ended(Txn, bool),
     /// The coordinator has decided to commit.
     Committed(Txn),
 }
 
-/// What a participant has promised to do.
+/// The writes that a participant agreed to apply when it voted yes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct PreparedWrites {
     pub(super) writes: Vec<Write>,
-    /// Everybody who has to do a part.
+    /// All participants that have writes in this transaction.
     pub(super) participants: Vec<Arc<str>>,
 }
 
-/// What all records together say.
+/// The state that results from replaying all journal records.
 #[derive(Debug, Default)]
 pub(super) struct RecoveredState {
     pub(super) incarnations: u64,
     pub(super) machine: StateMachine,
-    /// In doubt, and whether a pre-commit has come.
+    /// The in-doubt transactions, each with a flag that is set if a pre-commit arrived.
     pub(super) prepared: BTreeMap<Txn, (PreparedWrites, bool)>,
     pub(super) ended: BTreeMap<Txn, bool>,
     pub(super) committed: BTreeSet<Txn>,

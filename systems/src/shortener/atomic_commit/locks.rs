@@ -1,4 +1,5 @@
-//! Locks on links: shared by readers, exclusive to a writer (strict two-phase locking; Bernstein et al. 1987, chapter 3).
+//! Link locks for strict two-phase locking (Bernstein et al. 1987, chapter 3). Readers take shared locks, and writers
+//! take exclusive locks.
 
 use std::collections::BTreeMap;
 
@@ -6,19 +7,19 @@ use serde::{Deserialize, Serialize};
 
 use super::message::Txn;
 
-/// How a link is locked.
+/// The mode of a lock on a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Mode {
     Shared,
     Exclusive,
 }
 
-/// Who holds which link of a shard.
+/// A shard's lock table, which maps each link to the transactions that hold a lock on it.
 #[derive(Debug, Default)]
 pub(super) struct Locks(BTreeMap<String, BTreeMap<Txn, Mode>>);
 
 impl Locks {
-    /// Whether nobody but `requester` holds `code` in a way that stands against `mode`.
+    /// Returns whether `code` can be locked in `mode`. Locks held by `requester` itself do not conflict.
     pub(super) fn can_acquire(&self, code: &str, mode: Mode, requester: Option<&Txn>) -> bool {
         let conflicts = |(holder, held_mode): (&Txn, &Mode)| {
             requester != Some(holder) && (mode == Mode::Exclusive || *held_mode == Mode::Exclusive)
@@ -34,7 +35,7 @@ impl Locks {
         self.release_if(txn, |_| true);
     }
 
-    /// What was only read may be written by others as soon as its reader asks for no further lock.
+    /// Releases the transaction's shared locks. This is safe once the transaction will not acquire any more locks.
     pub(super) fn release_shared(&mut self, txn: &Txn) {
         self.release_if(txn, |mode| mode == Mode::Shared);
     }

@@ -1,4 +1,4 @@
-//! What nodes say to one another.
+//! The messages that nodes exchange in the atomic commit protocols.
 
 use std::fmt;
 use std::sync::Arc;
@@ -9,11 +9,11 @@ use super::locks::Mode;
 use crate::shortener::machine::{Outcome, Proposal};
 use crate::shortener::transaction::Write;
 
-/// A transaction, named by who coordinates it.
+/// A transaction ID, which identifies the coordinator and its sequence number for the transaction.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Txn {
     pub(super) coordinator: Arc<str>,
-    /// Which incarnation of the coordinator; named as the log of a run shows it.
+    /// The coordinator's incarnation number. The field name appears in a run's log.
     pub(super) life: u64,
     pub(super) number: u64,
 }
@@ -24,80 +24,82 @@ impl fmt::Display for Txn {
     }
 }
 
-/// A request to the node that has a shard, or coordinates.
+/// A request to a participant or a coordinator.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Request {
-    /// Execute a command on links that are all of this shard.
+    /// Executes a command whose links are all on this shard.
     Run(Proposal),
-    /// How often was a link followed?
+    /// Requests the number of times that a link was followed.
     Redirects(String),
-    /// Lock these links for a transaction, and say what they are.
+    /// Locks these links for a transaction and reads them.
     Read(Txn, Vec<(String, Mode)>),
-    /// Can the transaction be committed, with these writes to this shard? The nodes are all that write.
+    /// Requests a vote on committing the transaction with these writes to this shard. The last field lists all
+    /// participants that have writes.
     Prepare(Txn, Vec<Write>, Vec<Arc<str>>),
-    /// All can (three phases only).
+    /// Announces that all participants voted yes. Only three-phase commit sends this request.
     PreCommit(Txn),
-    /// It is committed, or aborted.
+    /// Announces the decision: commit if `true`, abort if `false`.
     End(Txn, bool),
-    /// Where does the transaction stand?
+    /// Requests the status of the transaction.
     Stand(Txn),
 }
 
-/// The reply.
+/// The reply to a [`Request`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Reply {
-    /// What came of a command, or how often a link was followed.
+    /// The outcome of a command, or a link's redirect count.
     Outcome(Outcome),
-    /// Another transaction holds a link; nothing was done, nor will be.
+    /// Another transaction has locked a link. The request had no effect and never will.
     Busy,
-    /// The target and the history of each link, in the order in which they were asked for.
+    /// The target and the history of each link, in request order.
     Read(Vec<(Option<String>, Vec<i64>)>),
     Vote(Vote),
-    /// Noted, durably.
+    /// The request was recorded durably.
     Done,
+    /// The status of a transaction, in reply to [`Request::Stand`].
     Stands(TxnStatus),
 }
 
 /// A participant's vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Vote {
-    /// It can commit, whatever happens to it from now on.
+    /// The participant can commit, even if it crashes after voting.
     Yes,
-    /// It wrote nothing, and whatever is decided is the same to it.
+    /// The participant has no writes, so the decision does not affect it.
     ReadOnly,
-    /// It can't: it does not hold the locks any more.
+    /// The participant cannot commit because it no longer holds the locks.
     No,
 }
 
-/// What a node knows of a transaction.
+/// The status of a transaction on one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct TxnStatus {
-    /// As its coordinator.
+    /// The node's decision in its role as coordinator.
     pub(super) coordinator: Decision,
-    /// As one of its participants.
+    /// The node's progress in its role as participant.
     pub(super) participant: Stage,
 }
 
-/// What a coordinator has decided.
+/// A coordinator's decision for a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Decision {
-    /// Nothing yet.
+    /// The coordinator has not decided yet.
     Open,
     Commit,
     /// There is no record of a commit: abort is presumed.
     NoRecord,
 }
 
-/// How far a participant is.
+/// A participant's progress through the commit protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) enum Stage {
-    /// It has not voted, and will vote no.
+    /// The participant has not voted, and it will vote no.
     NotVoted,
-    /// It voted yes. After a restart it does not know what the others did meanwhile.
+    /// The participant voted yes. If it has restarted since, it may have missed decisions by other nodes.
     Prepared {
         restarted: bool,
     },
-    /// It voted yes, and knows that all did.
+    /// The participant voted yes and knows that all participants voted yes.
     PreCommitted {
         restarted: bool,
     },
@@ -106,7 +108,7 @@ pub(super) enum Stage {
 }
 
 impl Stage {
-    /// Of a transaction in doubt that the journal tells of.
+    /// Returns the stage of an in-doubt transaction that was recovered from the journal.
     pub(super) fn after_restart(pre_committed: bool) -> Stage {
         if pre_committed { Stage::PreCommitted { restarted: true } } else { Stage::Prepared { restarted: true } }
     }

@@ -1,21 +1,22 @@
-//! `two-phase-commit` and `three-phase-commit`: the links are sharded over the nodes, and a transaction over several shards
-//! is done on all of them or on none.
+//! The `two-phase-commit` and `three-phase-commit` systems. Links are sharded across the nodes, and a cross-shard
+//! transaction commits on all of its shards or on none.
 //!
-//! | part | what it is | where it is described |
+//! | Module | Purpose | Reference |
 //! |---|---|---|
-//! | `message` | what nodes say to one another | |
-//! | `locks` | two-phase locking of links | Bernstein et al. 1987, chapter 3 |
-//! | `shard` | a node as a participant | Gray 1978, section 5.8 |
-//! | `coordinator` | a node as a coordinator | Gray 1978; presumed abort: Mohan and Lindsay 1983 |
-//! | `recovery` | what a participant in doubt does | Bernstein et al. 1987, chapter 7; Skeen 1981 |
-//! | `durable` | what survives a crash | |
-//! | `published` | what nodes hold one another to | Bernstein et al. 1987, section 7.3 |
-//! | [`weakened`] | variants that leave a rule out | |
+//! | `message` | Messages between nodes | |
+//! | `locks` | Two-phase locking of links | Bernstein et al. 1987, chapter 3 |
+//! | `shard` | The participant role | Gray 1978, section 5.8 |
+//! | `coordinator` | The coordinator role | Gray 1978; presumed abort: Mohan and Lindsay 1983 |
+//! | `recovery` | Resolution of in-doubt transactions | Bernstein et al. 1987, chapter 7; Skeen 1981 |
+//! | `durable` | State that survives a crash | |
+//! | `published` | Reports to the invariant monitor | Bernstein et al. 1987, section 7.3 |
+//! | [`weakened`] | Buggy variants | |
 //!
-//! Sources: Jim Gray, "Notes on Data Base Operating Systems" (1978); Philip Bernstein, Vassos Hadzilacos and Nathan Goodman,
-//! "Concurrency Control and Recovery in Database Systems" (1987); Dale Skeen, "Nonblocking Commit Protocols" (SIGMOD 1981).
-//! Which node has a link's shard is decided by a hash ring, and does not change. Nothing compacts the journal, so that a
-//! decision is never forgotten.
+//! Sources: Jim Gray, "Notes on Data Base Operating Systems" (1978); Philip Bernstein, Vassos Hadzilacos and Nathan
+//! Goodman, "Concurrency Control and Recovery in Database Systems" (1987); Dale Skeen, "Nonblocking Commit Protocols"
+//! (SIGMOD 1981).
+//!
+//! A fixed hash ring assigns each link to a node. The journal is never compacted, so a decision is never forgotten.
 
 mod coordinator;
 mod durable;
@@ -50,25 +51,25 @@ use published::MonitorReporter;
 use recovery::Recovery;
 use shard::Shard;
 
-/// The rules that a variant can leave out.
+/// The protocol rules that a buggy variant can disable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Rule {
-    /// A decision to commit is durable before anybody is told.
+    /// A commit decision is made durable before it is announced.
     LogDecision,
-    /// A vote is durable before it is given.
+    /// A yes vote is made durable before it is sent.
     LogVote,
-    /// What is to be written stays locked until the decision.
+    /// Write locks are held until the decision arrives.
     HoldLocks,
-    /// What a power loss tore is cut off before anything is appended.
+    /// A journal tail that was torn by a power loss is truncated before new records are appended.
     TruncateTornTail,
-    /// Who has voted yes decides nothing alone.
+    /// A participant that has voted yes never decides unilaterally.
     AwaitDecision,
 }
 
-/// The rules that a node keeps to.
+/// The protocol configuration of a node.
 #[derive(Clone, Copy, Debug)]
 struct Rules {
-    /// Whether there is a phase between the votes and the decision.
+    /// Whether a pre-commit phase runs between the votes and the decision.
     pre_commit: bool,
     disabled_rule: Option<Rule>,
 }
@@ -82,7 +83,7 @@ impl Rules {
     }
 }
 
-/// The system that blocks rather than to break a transaction.
+/// The two-phase commit system, which blocks rather than violate atomicity.
 pub const TWO_PHASE_COMMIT: System = System {
     name: "two-phase-commit",
     about: "sharded link shortener with two-phase commit for cross-shard transactions",
@@ -104,10 +105,11 @@ pub const TWO_PHASE_COMMIT: System = System {
     start: |node| start(node, TWO_PHASES),
 };
 
-/// What a bounded delay allows: nodes stop and come back, and no message is late.
+/// The nemeses that keep message delays bounded. Nodes may crash and restart, but no message is late.
 const BOUNDED_DELAY_NEMESES: &[&str] = &["none", "crash", "power-loss", "skew"];
 
-/// The system that never blocks: right while a node that does not answer has crashed, and weakened where it is only cut off.
+/// The three-phase commit system, which never blocks. It is correct only if every unresponsive node has crashed, so it
+/// counts as a buggy variant under partitions.
 pub const THREE_PHASE_COMMIT: System = System {
     name: "three-phase-commit",
     about: "`two-phase-commit` with a pre-commit phase, so participants can finish without the coordinator",
@@ -143,7 +145,7 @@ pub const THREE_PHASE_COMMIT: System = System {
     ..TWO_PHASE_COMMIT
 };
 
-/// A node's way to every shard, its own among them; clones are the same.
+/// Routes requests to any shard, including the node's own shard. Clones share the same state.
 #[derive(Clone)]
 struct Mesh {
     node_id: Arc<str>,
@@ -154,7 +156,7 @@ struct Mesh {
 }
 
 impl Mesh {
-    /// Asks a node, without the network if it is this one.
+    /// Sends a request to the named node and waits for the reply. A request to the local node bypasses the network.
     async fn call(&self, name: &Arc<str>, request: Request, timeout: Duration) -> Result<Reply, CallError> {
         if *name == self.node_id {
             return Ok(self.handle_request(request).await);
@@ -164,7 +166,7 @@ impl Mesh {
         Ok(reply)
     }
 
-    /// Has the shard answer.
+    /// Handles a request on the local shard.
     async fn handle_request(&self, request: Request) -> Reply {
         let result = match request {
             Request::Run(proposal) => self.shard.run(proposal).await,

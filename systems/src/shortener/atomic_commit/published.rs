@@ -1,5 +1,6 @@
-//! What the nodes say of transactions on the monitor: all end one alike, and nobody forgets in a crash what others count on
-//! (Bernstein, Hadzilacos and Goodman 1987, section 7.3, rules AC1 and AC2).
+//! Reports transaction events to the invariant monitor. The monitor checks that all nodes reach the same decision, and
+//! that a crash never loses state that other nodes rely on (Bernstein, Hadzilacos and Goodman 1987, section 7.3, rules
+//! AC1 and AC2).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,13 +10,13 @@ use super::message::{Reply, Request, Txn, Vote};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 
-/// What is agreed on, and what must be on a disk, as the monitor names it.
+/// The monitor's label for the decision that nodes must agree on. The labels below it name state that must be durable.
 const TRANSACTION: &str = "transaction";
 const VOTE: &str = "yes vote for transaction";
 const DECISION: &str = "decision to commit transaction";
 const COMMANDS: &str = "commands of session";
 
-/// A node's page on the monitor; clones are the same.
+/// A node's handle for reporting to the invariant monitor. Clones share the same monitor.
 #[derive(Clone)]
 pub(super) struct MonitorReporter {
     pub(super) node_id: Arc<str>,
@@ -23,12 +24,12 @@ pub(super) struct MonitorReporter {
 }
 
 impl MonitorReporter {
-    /// Where this node says what its links hold.
+    /// Returns the log in which this node publishes the state of its links.
     pub(super) fn state_log(&self) -> StateLog {
         StateLog::new(&self.node_id, &self.monitor)
     }
 
-    /// What this node's disk kept of what others count on.
+    /// Reports the votes, decisions and commands that this node recovered from disk.
     pub(super) fn report_recovery(&self, recovered: &RecoveredState) {
         let index_by_name =
             |txns: Vec<&Txn>| txns.into_iter().map(|txn| (txn.to_string(), (1, 0))).collect::<BTreeMap<_, _>>();
@@ -40,7 +41,7 @@ impl MonitorReporter {
         }
     }
 
-    /// `peer` answered this node.
+    /// Reports that this node received a reply from `peer` and now relies on `peer` to remember the vote or command.
     pub(super) fn report_reply(&self, peer: &Arc<str>, request: &Request, reply: &Reply) {
         match (request, reply) {
             (Request::Prepare(txn, ..), Reply::Vote(Vote::Yes)) => {
@@ -59,7 +60,7 @@ impl MonitorReporter {
         }
     }
 
-    /// This node tells others what it decided as the coordinator.
+    /// Reports the decision that this node is announcing as coordinator.
     pub(super) fn report_decision(&self, txn: &Txn, commit: bool) {
         if commit {
             self.monitor.record_acknowledged(&self.node_id, DECISION, &txn.to_string(), (1, 0));
@@ -67,7 +68,7 @@ impl MonitorReporter {
         self.report_outcome(txn, commit);
     }
 
-    /// This node has done its part, or dropped it.
+    /// Reports that this node committed or aborted its part of the transaction.
     pub(super) fn report_outcome(&self, txn: &Txn, commit: bool) {
         self.monitor.check_agreement(
             &self.node_id,

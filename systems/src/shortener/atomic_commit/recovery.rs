@@ -1,9 +1,13 @@
-//! What a participant does that has voted yes and hears nothing any more.
+//! Resolves in-doubt transactions, for which a participant voted yes but received no decision.
 //!
-//! With two phases it can only ask the coordinator, and wait for it (Bernstein et al. 1987, section 7.4). With three, those
-//! that are up end the transaction among themselves (Skeen 1981): a commit is decided only when everybody who is up knows
-//! that all voted yes, so that who is up and does not know it may abort. Who was restarted only listens, unless all were.
-//! That is right as long as a node that does not reply in time has crashed. In a partition both sides think so.
+//! In two-phase commit, the participant can only query the coordinator and wait (Bernstein et al. 1987, section 7.4).
+//!
+//! In three-phase commit, the live participants finish the transaction themselves (Skeen 1981). A commit is decided
+//! only after every live participant knows that all votes were yes. The live participants may therefore abort if none
+//! of them knows this. A restarted participant stays passive unless all participants have restarted.
+//!
+//! The three-phase protocol is correct only if a node that does not reply in time has crashed. During a partition, each
+//! side wrongly assumes that the other side has crashed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,16 +21,17 @@ use super::shard::{Prepared, Shard};
 use super::{Mesh, Rule, Rules};
 use crate::node::spawn;
 
-/// How long a participant waits for the next message: longer than two phases and a message take.
+/// How long a participant waits for the next message before it starts recovery. This is longer than two phases plus one
+/// message delay.
 const IN_DOUBT_TIMEOUT: Duration = Duration::from_millis(700);
 
-/// How often it looks.
+/// The interval between scans for in-doubt transactions.
 const SCAN_INTERVAL: Duration = Duration::from_millis(50);
 
-/// How long others have to say where they stand.
+/// The timeout for requests to other nodes during recovery.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// The recovery of one node; clones are the same.
+/// Resolves the in-doubt transactions of one node. Clones share the same state.
 #[derive(Clone)]
 pub(super) struct Recovery {
     pub(super) mesh: Mesh,
@@ -35,7 +40,7 @@ pub(super) struct Recovery {
     pub(super) rules: Rules,
 }
 
-/// What somebody replied, if anything.
+/// A participant's reply to a status request. `status` is `None` if the participant did not reply.
 struct StatusReply {
     name: Arc<str>,
     status: Option<TxnStatus>,
@@ -47,18 +52,18 @@ impl StatusReply {
     }
 }
 
-/// What follows from where everybody stands.
+/// The action that the termination protocol chooses based on the status of all participants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Verdict {
     Wait,
     Abort,
     Commit,
-    /// First everybody who is up has to know that all voted yes.
+    /// Commit, but first notify every live participant that all votes were yes.
     PreCommitFirst,
 }
 
 impl Recovery {
-    /// Looks after transactions in doubt for ever.
+    /// Periodically finds and resolves in-doubt transactions. Never returns.
     pub(super) async fn run(self) {
         loop {
             tokio::time::sleep(SCAN_INTERVAL).await;
@@ -76,7 +81,7 @@ impl Recovery {
         }
     }
 
-    /// Where a transaction stands at this node.
+    /// Returns the status of the transaction on this node.
     pub(super) fn local_status(&self, txn: &Txn) -> TxnStatus {
         TxnStatus { coordinator: self.coordinator.decision(txn), participant: self.shard.stage(txn) }
     }
@@ -142,7 +147,8 @@ impl Recovery {
     }
 }
 
-/// The rule of the termination protocol, for `node_id` among all participants, itself included.
+/// Applies the termination protocol's decision rule for the participant `node_id`. The replies cover all participants,
+/// including `node_id`.
 fn termination_verdict(node_id: &Arc<str>, reported_status: &[StatusReply], coordinator: Option<Decision>) -> Verdict {
     let any_stage = |predicate: fn(Stage) -> bool| reported_status.iter().filter_map(StatusReply::stage).any(predicate);
     if coordinator == Some(Decision::Open) {
@@ -161,7 +167,7 @@ fn termination_verdict(node_id: &Arc<str>, reported_status: &[StatusReply], coor
         )
     };
     match reported_status.iter().find(is_up) {
-        // The first of those that are up acts for all.
+        // The first live participant decides on behalf of all participants.
         Some(first) if first.name != *node_id => Verdict::Wait,
         Some(_) => {
             let is_pre_committed = |reported_status: &StatusReply| {
@@ -169,7 +175,7 @@ fn termination_verdict(node_id: &Arc<str>, reported_status: &[StatusReply], coor
             };
             if reported_status.iter().any(is_pre_committed) { Verdict::PreCommitFirst } else { Verdict::Abort }
         }
-        // All were restarted: only all together know that nobody has decided.
+        // All reachable participants have restarted. Ruling out an earlier decision requires a reply from every node.
         None if coordinator.is_none()
             || reported_status.iter().any(|reported_status| reported_status.status.is_none()) =>
         {
@@ -187,7 +193,7 @@ mod tests {
     const UNCERTAIN: Stage = Stage::Prepared { restarted: false };
     const PRE_COMMITTED: Stage = Stage::PreCommitted { restarted: false };
 
-    /// What `n1` concludes when itself, `n2`, … stand so.
+    /// Returns the verdict of `n1` when `n1`, `n2`, … are in the given stages.
     fn verdict_for(stages: &[Option<Stage>], coordinator: Option<Decision>) -> Verdict {
         let reported_status = |(number, stage): (usize, &Option<Stage>)| StatusReply {
             name: format!("n{}", number + 1).into(),

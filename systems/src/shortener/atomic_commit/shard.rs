@@ -1,6 +1,6 @@
-//! A node's shard, and its part as a participant: it locks links, promises, and does what was decided.
+//! A node's shard and its role as a participant. The participant locks links, votes, and applies the decision.
 //!
-//! What memory shows is on the disk before anybody is told of it: every reply waits for a sync.
+//! In-memory state is made durable before it is exposed: a reply that reveals such state waits for a journal sync.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -20,13 +20,14 @@ use crate::node::spawn;
 use crate::shortener::machine::{Command, Outcome, Proposal, StateMachine};
 use crate::shortener::transaction::{Write, accessed_codes, written_codes};
 
-/// How long a request waits for links that others hold. Two transactions that wait for each other both give up.
+/// The maximum time that a request waits for locks. Two deadlocked transactions both time out.
 const LOCK_TIMEOUT: Duration = Duration::from_millis(150);
 
-/// How long a transaction may hold links before it asks for votes: its coordinator may be gone.
+/// How long a transaction can hold locks before its prepare request arrives. The limit frees the locks if the
+/// coordinator has failed.
 const LOCK_LEASE: Duration = Duration::from_secs(1);
 
-/// The shard of one node; clones are the same.
+/// A node's shard. Clones share the same state.
 #[derive(Clone)]
 pub(super) struct Shard {
     state: Arc<Mutex<State>>,
@@ -44,9 +45,10 @@ struct State {
     reading: BTreeSet<Txn>,
     prepared: BTreeMap<Txn, Prepared>,
     ended: BTreeMap<Txn, bool>,
-    /// Transactions that have lost their locks before they voted.
+    /// The transactions that lost their locks before they voted.
     abandoned: BTreeSet<Txn>,
-    /// Commands that were told that nothing will come of them; a second copy must not make that untrue.
+    /// The commands that were rejected with `Busy`. That reply guarantees that the command has no effect, so duplicates
+    /// must be rejected too.
     rejected_commands: BTreeSet<((Arc<str>, u64), u64)>,
 }
 
@@ -56,12 +58,12 @@ impl State {
     }
 }
 
-/// A transaction that this participant has voted yes to.
+/// A transaction for which this participant voted yes.
 #[derive(Clone, Debug)]
 pub(super) struct Prepared {
     pub(super) prepared_writes: PreparedWrites,
     pub(super) stage: Stage,
-    /// When it was last heard of.
+    /// The time of the last message or recovery attempt for this transaction.
     last_activity: Instant,
 }
 
@@ -72,7 +74,7 @@ impl Prepared {
 }
 
 impl Shard {
-    /// The shard as the journal tells it; links of transactions in doubt are locked as before.
+    /// Rebuilds the shard from the journal's state, and reacquires the write locks of in-doubt transactions.
     pub(super) fn recover(
         recovered: &mut RecoveredState,
         journal: Journal<Record>,
@@ -95,7 +97,8 @@ impl Shard {
         Shard { state: Arc::new(Mutex::new(state)), journal, lock_released: Arc::default(), rules, reporter }
     }
 
-    /// Executes a command whose links are all here, as soon as no transaction holds one.
+    /// Executes a single-shard command as soon as no transaction holds a conflicting lock. Replies `Busy` if the wait
+    /// times out.
     pub(super) async fn run(&self, proposal: Proposal) -> Result<Reply, DiskError> {
         let deadline = Instant::now() + LOCK_TIMEOUT;
         let id = (proposal.session.clone(), proposal.number);
@@ -111,7 +114,7 @@ impl Shard {
                 {
                     let outcome = state.machine.apply(&proposal);
                     state.machine.publish(proposal.command.codes(), &self.reporter.state_log());
-                    // Below this the state itself knows a late copy.
+                    // The state machine itself detects late duplicates with numbers below `settled`.
                     state.rejected_commands.retain(|(session, number)| *session != id.0 || *number >= proposal.settled);
                     self.journal.append(&Record::Ran(proposal))?;
                     break outcome;
@@ -132,8 +135,9 @@ impl Shard {
         Ok(Reply::Outcome(Outcome::Redirects(redirects)))
     }
 
-    /// Locks links for a transaction, and reads them. A second copy of the message finds the locks taken by the first; one
-    /// that comes when the transaction has voted, was given up or has ended must not take them again.
+    /// Locks links for a transaction and reads them. A duplicate request reuses the locks that the first request
+    /// acquired. A request that arrives after the transaction has voted, been abandoned or ended must not reacquire the
+    /// locks.
     pub(super) async fn read(&self, txn: Txn, requested_locks: Vec<(String, Mode)>) -> Result<Reply, DiskError> {
         let deadline = Instant::now() + LOCK_TIMEOUT;
         let link_states = loop {
@@ -164,7 +168,7 @@ impl Shard {
         Ok(Reply::Read(link_states))
     }
 
-    /// Votes. A yes is a promise that survives a crash.
+    /// Votes on a transaction. A yes vote is durable, so it survives a crash.
     pub(super) async fn prepare(&self, txn: Txn, prepared_writes: PreparedWrites) -> Result<Reply, DiskError> {
         {
             let mut state = self.state();
@@ -195,7 +199,8 @@ impl Shard {
         Ok(Reply::Vote(Vote::Yes))
     }
 
-    /// Notes that all have voted yes; who was restarted meanwhile has no part in that any more.
+    /// Records that all participants voted yes. A participant that has restarted since its vote does not take part in
+    /// this phase.
     pub(super) async fn pre_commit(&self, txn: &Txn) -> Result<Reply, DiskError> {
         {
             let mut state = self.state();
@@ -214,7 +219,7 @@ impl Shard {
         Ok(Reply::Done)
     }
 
-    /// Does what was decided, once.
+    /// Commits or aborts the transaction. Duplicate requests have no effect.
     pub(super) async fn end(&self, txn: &Txn, commit: bool) -> Result<Reply, DiskError> {
         {
             let mut state = self.state();
@@ -239,7 +244,8 @@ impl Shard {
         Ok(Reply::Done)
     }
 
-    /// How far a transaction is here. Who is asked has not heard the coordinator for long: it won't vote yes any more.
+    /// Returns this participant's stage in the transaction. A status query implies that the coordinator has been silent
+    /// for a long time, so a transaction that has not voted is abandoned and will vote no.
     pub(super) fn stage(&self, txn: &Txn) -> Stage {
         self.abandon(txn);
         let state = self.state();
@@ -251,7 +257,8 @@ impl Shard {
         }
     }
 
-    /// The transactions that were not heard of for so long; from now on they count as heard of.
+    /// Returns the prepared transactions that have been inactive for at least `idle_timeout`, and resets their
+    /// inactivity timers.
     pub(super) fn in_doubt(&self, idle_timeout: Duration) -> Vec<(Txn, Prepared)> {
         let mut state = self.state();
         let now = Instant::now();
@@ -264,7 +271,7 @@ impl Shard {
             .collect()
     }
 
-    /// A transaction that has not voted loses its locks, and will not vote yes.
+    /// Releases the locks of a transaction that has not voted, and ensures that it will vote no.
     fn abandon(&self, txn: &Txn) {
         let mut state = self.state();
         if state.reading.remove(txn) {
@@ -274,7 +281,7 @@ impl Shard {
         }
     }
 
-    /// Waits until some link is free; false when time is up.
+    /// Waits until any lock is released. Returns `false` if the deadline passes first.
     async fn wait_for_release(&self, deadline: Instant) -> bool {
         timeout_at(deadline, self.lock_released.notified()).await.is_ok()
     }
@@ -284,7 +291,8 @@ impl Shard {
     }
 }
 
-/// The links that a command touches. A redirect is counted beside a link's target, so that readers don't stand against it.
+/// Returns the links that a command accesses, with the lock mode for each. The redirect count is stored separately from
+/// the target, so following a link does not conflict with readers.
 fn required_locks(command: &Command) -> Vec<(&str, Mode)> {
     match command {
         Command::Follow { code } => vec![(code, Mode::Shared)],
@@ -299,7 +307,7 @@ fn required_locks(command: &Command) -> Vec<(&str, Mode)> {
             let mode = |code: &str| if written_codes.contains(code) { Mode::Exclusive } else { Mode::Shared };
             accessed_codes(steps).into_iter().map(|code| (code, mode(code))).collect()
         }
-        // No transaction holds a lock of the clients'.
+        // Transactions never access the locks that clients acquire through the API.
         Command::Lock { .. } | Command::Unlock { .. } => Vec::new(),
     }
 }

@@ -1,4 +1,4 @@
-//! Nodes in a simulated network, asked over HTTP.
+//! Tests that run nodes on a simulated network and send them HTTP requests.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +24,7 @@ fn client(net: Net) -> Client {
     Client::new(net, Duration::from_secs(1))
 }
 
-/// A url whose link is on this node's shard.
+/// Returns a URL whose link is stored on the shard of `node`.
 fn url_on_shard(node: &str, first_number: usize) -> String {
     let ring = Ring::new(&node_names());
     let mut urls = (first_number..).map(|number| format!("https://example.com/{number}"));
@@ -83,7 +83,8 @@ fn any_node_serves_the_full_api() {
     });
 }
 
-/// Where the two links of a swap lead, five seconds after its coordinator was killed so many milliseconds into it.
+/// Starts a swap and kills its coordinator after `killed_after_ms` milliseconds. Returns the targets of both links five
+/// seconds later.
 fn targets_after_coordinator_crash(rules: Rules, killed_after_ms: u64) -> [Result<Option<String>, CallError>; 2] {
     let mut cluster = cluster(rules);
     let urls = [url_on_shard("n1", 0), url_on_shard("n2", 0)];
@@ -114,10 +115,10 @@ fn targets_after_coordinator_crash(rules: Rules, killed_after_ms: u64) -> [Resul
     )
 }
 
-/// Every moment from before the first message to after the last.
+/// The crash times to test, in steps of 5 ms. They range from before the first message to after the last message.
 const CRASH_STEPS: std::ops::Range<u64> = 1..24;
 
-/// Whether both links lead where they led, or both elsewhere.
+/// Returns whether the swap was applied to both links or to neither.
 fn is_atomic(targets: &[Option<String>; 2]) -> bool {
     let before = [Some(url_on_shard("n1", 0)), Some(url_on_shard("n2", 0))];
     let after = [before[1].clone(), before[0].clone()];

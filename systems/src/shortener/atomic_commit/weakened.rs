@@ -1,4 +1,4 @@
-//! Weakened variants of two-phase commit: each leaves one rule out, and claims what it can't hold any more.
+//! Buggy variants of two-phase commit. Each variant disables one protocol rule but still claims serializability.
 
 use super::{Rule, Rules, TWO_PHASE_COMMIT, TWO_PHASES, start};
 use crate::system::description::{Failure, LOST_WRITE_ANOMALIES, SystemDescription, TORN_TRANSACTION_ANOMALIES};
@@ -10,7 +10,7 @@ const fn without(rule: Rule) -> Rules {
     Rules { disabled_rule: Some(rule), ..TWO_PHASES }
 }
 
-/// Weakened: a restarted coordinator does not know what it has decided.
+/// A buggy variant in which the coordinator loses its commit decisions when it restarts.
 pub const TWO_PHASE_COMMIT_FORGETFUL: System = System {
     name: "two-phase-commit-forgetful",
     about: "`two-phase-commit`, but the coordinator does not persist its commit decisions",
@@ -38,7 +38,7 @@ pub const TWO_PHASE_COMMIT_FORGETFUL: System = System {
     ..TWO_PHASE_COMMIT
 };
 
-/// Weakened: a restarted participant does not know what it has promised.
+/// A buggy variant in which a participant loses its yes votes when it restarts.
 pub const TWO_PHASE_COMMIT_BROKEN_PROMISE: System = System {
     name: "two-phase-commit-broken-promise",
     about: "`two-phase-commit`, but a participant votes yes without persisting its prepared state",
@@ -64,7 +64,7 @@ pub const TWO_PHASE_COMMIT_BROKEN_PROMISE: System = System {
     ..TWO_PHASE_COMMIT
 };
 
-/// Weakened: others write between a vote and its decision.
+/// A buggy variant in which other transactions can write between a vote and the decision.
 pub const TWO_PHASE_COMMIT_EARLY_RELEASE: System = System {
     name: "two-phase-commit-early-release",
     about: "`two-phase-commit`, but a participant releases its locks as soon as it votes",
@@ -90,7 +90,7 @@ pub const TWO_PHASE_COMMIT_EARLY_RELEASE: System = System {
     ..TWO_PHASE_COMMIT
 };
 
-/// Weakened: a participant that can't reach the coordinator decides alone.
+/// A buggy variant in which a participant aborts unilaterally if it cannot reach the coordinator.
 pub const TWO_PHASE_COMMIT_IMPATIENT: System = System {
     name: "two-phase-commit-impatient",
     about: "`two-phase-commit`, but an in-doubt participant aborts on a timeout (a heuristic decision)",
@@ -117,7 +117,7 @@ pub const TWO_PHASE_COMMIT_IMPATIENT: System = System {
     ..TWO_PHASE_COMMIT
 };
 
-/// Weakened: a shard accepts a torn log.
+/// A buggy variant in which a shard appends to its log without truncating a torn record.
 pub const TWO_PHASE_COMMIT_TORN_LOG: System = System {
     name: "two-phase-commit-torn-log",
     about: "`two-phase-commit`, but recovery does not truncate a torn record at the end of the log",

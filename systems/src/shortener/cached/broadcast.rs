@@ -1,5 +1,5 @@
-//! `redis-cache`: every node keeps a copy of every link that it has heard of. Whoever writes tells all others; a node that
-//! has no copy asks Redis; a node without Redis answers from the copy that it has.
+//! The `redis-cache` system, in which every node caches every link that it has seen. A writer broadcasts each update to
+//! all other nodes. On a cache miss, a node reads from Redis. If Redis is unreachable, a node serves its cached entry.
 
 use std::time::Duration;
 
@@ -18,11 +18,12 @@ use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
 use crate::system::description::{Failure, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 
-/// What the caches offer: no transactions and no locks, which would need to know every cached link that they touch.
+/// The operations that the cached systems support. Transactions and locks are excluded, because they would have to
+/// track every cached link that they touch.
 pub(super) const OFFERS: &[Offer] =
     &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::CompareAndSet, Offer::Delete, Offer::Count];
 
-/// The system.
+/// The link shortener on a single Redis server, with a cache on every node.
 pub const REDIS_CACHE: System = System {
     name: "redis-cache",
     about: "link shortener on a single Redis server, with a cache on every node",
@@ -50,7 +51,7 @@ pub const REDIS_CACHE: System = System {
     ..REDIS
 };
 
-/// Weakened: nothing tells an old copy from a new one.
+/// A buggy variant whose cache entries have no versions, so a stale entry can replace a newer entry.
 pub const CACHE_FILL_RACE: System = System {
     name: "cache-fill-race",
     about: "`redis-cache` without versions, so a cache fill can race with an invalidation",
@@ -78,7 +79,7 @@ pub const CACHE_FILL_RACE: System = System {
     ..REDIS_CACHE
 };
 
-/// Weakened: a node that was not notified of a write never finds out.
+/// A buggy variant in which a node that misses an update never revalidates its cache entry.
 pub const REDIS_CACHE_DEAF: System = System {
     name: "redis-cache-deaf",
     about: "`redis-cache`, but cache entries are never revalidated",
@@ -104,17 +105,20 @@ pub const REDIS_CACHE_DEAF: System = System {
     ..REDIS_CACHE
 };
 
-/// How long after its miss a copy is kept: nobody waits for it.
+/// The delay between a cache miss and the cache fill. The fill runs in the background, so the request does not wait for
+/// it.
 const FILL_DELAY: Duration = Duration::from_millis(25);
 
-/// How copies are kept right.
+/// The strategy for keeping cache entries up to date.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum CachePolicy {
-    /// Writers send the new version, an older one never replaces a newer, and a copy is confirmed again after a while.
+    /// Writers broadcast the new version, an older version never replaces a newer one, and entries are revalidated
+    /// after they expire.
     Versioned,
-    /// Writers say that a copy is to be forgotten, and a copy stays until then.
+    /// Writers broadcast an invalidation, and an entry stays cached until it is invalidated.
     Unversioned,
-    /// Writers send the new version, an older one never replaces a newer, and a copy is never asked after again.
+    /// Writers broadcast the new version, and an older version never replaces a newer one. Entries are never
+    /// revalidated.
     NeverRevalidated,
 }
 
@@ -156,7 +160,7 @@ struct CachedLinks {
 }
 
 impl CachedLinks {
-    /// What a peer says.
+    /// Handles a request from a peer.
     fn handle_request(&self, request: Request) -> Reply {
         match request {
             Request::Heartbeat(peer_lengths) => return Reply::Redirects(self.tally.missing_from(&peer_lengths)),
@@ -169,7 +173,7 @@ impl CachedLinks {
         Reply::Taken
     }
 
-    /// The copy that needs no confirmation.
+    /// Returns the cached entry if it can be served without revalidation.
     fn usable_entry(&self, code: &str) -> Option<Entry> {
         match self.policy {
             CachePolicy::Versioned => self.cache.get_fresh(code),
@@ -178,7 +182,7 @@ impl CachedLinks {
         }
     }
 
-    /// Keeps a copy of what Redis said, off the path of the request that asked.
+    /// Caches an entry that was read from Redis. The fill runs in the background after a delay.
     fn fill_later(&self, code: &str, entry: Entry) {
         let (cache, code) = (self.cache.clone(), code.to_owned());
         spawn(async move {
@@ -210,7 +214,8 @@ impl CachedLinks {
         }
     }
 
-    /// Sends `update` to every peer, and does not wait: who is not reached finds out when it confirms its copy.
+    /// Sends `update` to every peer without waiting for replies. A peer that misses the update catches up when it
+    /// revalidates its entry.
     fn broadcast(&self, update: &Request) {
         for peer in self.node.peers.clone() {
             let (peers, update) = (self.peers.clone(), update.clone());

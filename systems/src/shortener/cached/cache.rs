@@ -1,5 +1,5 @@
-//! A node's copies of links: an older version never replaces a newer one, a deletion is a version without a target, and a
-//! copy that was not confirmed for a while is not trusted as long as the truth can be asked.
+//! A node's link cache. An older version never replaces a newer one, and a deletion is stored as a version without a
+//! target. An entry that has not been validated recently is served only if Redis is unreachable.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,19 +11,20 @@ use tokio::time::Instant;
 
 use crate::node::monitor::states::StateLog;
 
-/// For how long a copy is trusted: the bound on how stale a link is once the network is whole again.
+/// How long an entry is served without revalidation. This bounds the staleness of a link once the network has healed.
 const ENTRY_TTL: Duration = Duration::from_millis(400);
 
-/// A link as some write left it.
+/// One version of a link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Entry {
-    /// How many writes there were; 0 if there never was one, and always if the store counts none.
+    /// The number of writes to the link. It is 0 if the link was never written, or if the store does not track
+    /// versions.
     pub(super) version: u64,
-    /// Its target; `None` after a deletion.
+    /// The link's target, or `None` after a deletion.
     pub(super) url: Option<String>,
 }
 
-/// As a reader of the run sees it: `a copy of https://a (version 3)`.
+/// Formats the entry for run reports, as in `a copy of https://a (version 3)`.
 impl fmt::Display for Entry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "a copy of {}", self.url.as_deref().unwrap_or("a deletion"))?;
@@ -31,7 +32,7 @@ impl fmt::Display for Entry {
     }
 }
 
-/// A node's copies; clones are the same.
+/// A node's link cache. Clones share the same state.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cache {
     entries: Arc<Mutex<BTreeMap<String, CachedEntry>>>,
@@ -41,29 +42,30 @@ pub(super) struct Cache {
 #[derive(Clone, Debug)]
 struct CachedEntry {
     entry: Entry,
-    /// When the truth last said so; `None` if that is in doubt.
+    /// When Redis last confirmed the entry, or `None` if the entry must be revalidated.
     validated_at: Option<Instant>,
 }
 
 impl Cache {
-    /// An empty one, which says there what it holds.
+    /// Creates an empty cache that publishes its contents to `states`.
     pub(super) fn with_state_log(states: StateLog) -> Cache {
         Cache { states, ..Cache::default() }
     }
 
-    /// The copy of a link, whatever its age.
+    /// Returns the cached entry for a link, regardless of its age.
     pub(super) fn get_any_age(&self, code: &str) -> Option<Entry> {
         self.entries().get(code).map(|cached| cached.entry.clone())
     }
 
-    /// The copy of a link, if it can be trusted.
+    /// Returns the cached entry for a link if it does not need revalidation.
     pub(super) fn get_fresh(&self, code: &str) -> Option<Entry> {
         let entries = self.entries();
         let cached = entries.get(code)?;
         (cached.validated_at?.elapsed() <= ENTRY_TTL).then(|| cached.entry.clone())
     }
 
-    /// Takes what the truth said a moment ago, unless a newer copy is there; returns the newer of the two.
+    /// Stores an entry that recently came from Redis, unless a newer version is cached. Returns the newer of the two
+    /// entries.
     pub(super) fn insert_unless_older(&self, code: &str, entry: Entry) -> Entry {
         let mut entries = self.entries();
         match entries.get(code) {
@@ -81,20 +83,21 @@ impl Cache {
         }
     }
 
-    /// Forgets a link.
+    /// Removes a link from the cache.
     pub(super) fn remove(&self, code: &str) {
         self.entries().remove(code);
         self.states.record_value(code, None);
     }
 
-    /// Trusts the copy of a link no longer: nobody knows whether a write took effect.
+    /// Marks a link's entry for revalidation, because the outcome of a write is unknown.
     pub(super) fn mark_stale(&self, code: &str) {
         if let Some(cached) = self.entries().get_mut(code) {
             cached.validated_at = None;
         }
     }
 
-    /// Trusts no copy any longer: a peer was away, and what it wrote may not have been sent.
+    /// Marks all entries for revalidation. This is needed after a peer was unreachable, because its updates may have
+    /// been lost.
     pub(super) fn mark_all_stale(&self) {
         for cached in self.entries().values_mut() {
             cached.validated_at = None;

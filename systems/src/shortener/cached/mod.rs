@@ -1,12 +1,13 @@
-//! Caches in front of one Redis: a copy on every node (`redis-cache`), or one copy at the link's owner (`redis-ring`).
+//! Caches in front of a single Redis server. A link is cached either on every node (`redis-cache`) or only on its owner
+//! (`redis-ring`).
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`store`] | the truth: links in Redis, each with a version that every write raises |
-//! | [`cache`] | a node's copies: never an older one over a newer, and never trusted for long |
-//! | [`crate::hash_ring`] | which node owns a link: consistent hashing (Karger et al. 1997) |
-//! | [`tally`] | how often each link was followed, as all nodes together counted |
-//! | [`broadcast`] | `redis-cache`, and the weakened `cache-fill-race` |
+//! | [`store`] | The source of truth: links in Redis, each with a version that every write increments |
+//! | [`cache`] | A node's cache, whose entries are versioned and expire quickly |
+//! | [`crate::hash_ring`] | Assigns each link to an owner by consistent hashing (Karger et al. 1997) |
+//! | [`tally`] | Redirect counts, aggregated across all nodes |
+//! | [`broadcast`] | `redis-cache` and its buggy variants, such as `cache-fill-race` |
 //! | [`owner`] | `redis-ring` |
 
 pub mod broadcast;
@@ -30,31 +31,34 @@ use tally::{ListLengths, Segment, Tally};
 #[doc(hidden)]
 pub use crate::compat::cached_aliases::*;
 
-/// How long a node waits for Redis, or for a peer: a request may need both, and its client waits a second.
+/// The timeout for a call to Redis or to a peer. A request may need both calls, and its client times out after one
+/// second.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// How often a node asks each peer whether it is there and has counted the same.
+/// The interval between heartbeats to each peer. A heartbeat checks that the peer is up and fetches missing redirect
+/// counts.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
 
-/// What nodes ask of each other.
+/// A request from one node to another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Request {
-    /// Take this copy of a link.
+    /// Stores this entry in the receiver's cache.
     Fill(String, Entry),
-    /// Forget your copy of a link.
+    /// Removes the link from the receiver's cache.
     Forget(String),
-    /// What does the link that you own lead to?
+    /// Requests the target of a link that the receiver owns.
     LookUp(String),
-    /// Write a link that you own; a link may bring this twice.
+    /// Writes a link that the receiver owns. The network may deliver this request twice.
     Write(IdempotencyKey, Write),
-    /// Are you there? Which redirects do I not know of?
+    /// Checks that the receiver is up, and requests the redirects that the sender is missing.
     Heartbeat(ListLengths),
 }
 
-/// Which write of which incarnation of a node: what arrives twice is recognised by it.
+/// An idempotency key, which consists of the sender's incarnation and a sequence number. The owner uses it to detect
+/// duplicate writes.
 type IdempotencyKey = (Arc<str>, u64);
 
-/// A write, as it is sent to a link's owner.
+/// A write to a link, in the form that is sent to the link's owner.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Write {
     Create { code: String, url: String },
@@ -64,7 +68,7 @@ enum Write {
     Delete { code: String },
 }
 
-/// What nodes reply.
+/// The reply to a [`Request`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Reply {
     Taken,
@@ -73,7 +77,7 @@ enum Reply {
     Redirects(Vec<Segment>),
 }
 
-/// Why a peer could not do what it was asked.
+/// The reason why a peer could not complete a request.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct PeerError {
     may_take_effect: bool,
@@ -97,7 +101,8 @@ impl From<PeerError> for Unavailable {
     }
 }
 
-/// Watches every peer: tells `on_up` of one that answers again after it did not, and copies the redirects that it gave.
+/// Sends heartbeats to every peer and fetches the peer's redirects. Calls `on_up` when an unresponsive peer starts
+/// responding again.
 fn watch_peers(node: &Node, peers: &Peers<Request, Reply>, tally: &Tally, on_up: impl Fn() + Clone + 'static) {
     for peer in node.peers.clone() {
         let (peers, tally, on_up) = (peers.clone(), tally.clone(), on_up.clone());
@@ -115,7 +120,7 @@ fn watch_peers(node: &Node, peers: &Peers<Request, Reply>, tally: &Tally, on_up:
     }
 }
 
-/// Copies from a peer until it knows nothing more.
+/// Fetches redirects from a peer until the peer has no more to send.
 async fn pull_redirects(peers: &Peers<Request, Reply>, peer: &Arc<str>, tally: &Tally) -> Result<(), CallError> {
     loop {
         match peers.request(peer, Request::Heartbeat(tally.list_lengths()), REQUEST_TIMEOUT).await? {
@@ -125,7 +130,7 @@ async fn pull_redirects(peers: &Peers<Request, Reply>, peer: &Arc<str>, tally: &
     }
 }
 
-/// Counts a redirect to the link's target, if it has one, and then answers.
+/// Counts a redirect if the link has a target, and then returns the target.
 async fn follow(tally: &Tally, code: &str, url: Option<String>) -> Result<Option<Target>, Unavailable> {
     if url.is_some() {
         tally.record_redirect(code).await.map_err(|error| Unavailable::MayTakeEffect(error.to_string()))?;

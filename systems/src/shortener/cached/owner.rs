@@ -1,6 +1,5 @@
-//! `redis-ring`: every link has one owner, found on the hash ring, and only the owner keeps a copy of it. Whoever is asked
-//! for a link asks its owner; whoever is asked to write one has the owner write it. A plain look-up that does not reach the
-//! owner goes to Redis.
+//! The `redis-ring` system. A hash ring assigns each link to one owner, and only the owner caches the link. Other nodes
+//! forward reads and writes to the owner. An ordinary read falls back to Redis if the owner is unreachable.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -23,7 +22,7 @@ use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
 use crate::system::description::{Failure, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, System};
 
-/// The system.
+/// The link shortener on a single Redis server, with each link cached only on its owner.
 pub const REDIS_RING: System = System {
     name: "redis-ring",
     about: "link shortener on a single Redis server; consistent hashing picks one node to cache each link",
@@ -51,7 +50,7 @@ pub const REDIS_RING: System = System {
     ..REDIS_CACHE
 };
 
-/// Weakened: a write that a link brings twice is done twice.
+/// A buggy variant that executes a write twice if the network duplicates the request.
 pub const REDIS_RING_TWICE: System = System {
     name: "redis-ring-twice",
     about: "`redis-ring` without idempotency keys, so a duplicated request is executed twice",
@@ -78,12 +77,12 @@ pub const REDIS_RING_TWICE: System = System {
     ..REDIS_RING
 };
 
-/// What becomes of a request that arrives a second time.
+/// How an owner handles a duplicate request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum DuplicatePolicy {
-    /// It is answered with what came of the first.
+    /// The owner replies with the result of the original request.
     Deduplicate,
-    /// It is done again.
+    /// The owner executes the request again.
     Reexecute,
 }
 
@@ -124,19 +123,21 @@ struct OwnedLinks {
     cache: Cache,
     peers: Peers<Request, Reply>,
     tally: Tally,
-    /// How many writes this incarnation of the node has sent to owners.
+    /// The number of writes that this incarnation of the node has sent to owners.
     writes_sent: Arc<AtomicU64>,
     recent_writes: Arc<Mutex<RecentWrites>>,
     duplicate_policy: DuplicatePolicy,
 }
 
-/// What came of the last writes of each incarnation of a node, as far as it is known.
+/// The results of recent writes, keyed by the sender's incarnation and sequence number. A cell is empty until its write
+/// completes.
 type RecentWrites = BTreeMap<Arc<str>, BTreeMap<u64, Arc<OnceCell<Reply>>>>;
 
-/// The last writes of an incarnation that are remembered: many more than are ever under way at once.
+/// The number of recent writes that are remembered for each incarnation. This is far more than are ever in flight at
+/// once.
 const DEDUP_WINDOW: u64 = 1000;
 
-/// What an owner does.
+/// Methods that run on a link's owner.
 impl OwnedLinks {
     async fn serve(&self, request: Request) -> Reply {
         match request {
@@ -154,7 +155,7 @@ impl OwnedLinks {
         }
     }
 
-    /// Where the outcome of this write is, or will be.
+    /// Returns the cell that holds, or will hold, the result of this write.
     fn result_cell(&self, (incarnation, number): IdempotencyKey) -> Arc<OnceCell<Reply>> {
         let mut recent_writes = self.recent_writes.lock().expect("the mutex is not poisoned");
         let results = recent_writes.entry(incarnation).or_default();
@@ -187,20 +188,20 @@ impl OwnedLinks {
     }
 }
 
-/// What the node does that a client asks.
+/// Methods that run on the node that receives a client's request.
 impl OwnedLinks {
-    /// The owner of a link, if it is another node.
+    /// Returns the owner of a link, or `None` if this node is the owner.
     fn remote_owner(&self, code: &str) -> Option<&Arc<str>> {
         Some(self.ring.owner(code)).filter(|owner| **owner != self.node_id)
     }
 
-    /// Asks the link's owner where it leads.
+    /// Requests a link's target from its owner.
     async fn look_up_at_owner(&self, code: &str) -> Result<Option<String>, Unavailable> {
         let Some(owner) = self.remote_owner(code) else { return self.look_up(code).await };
         match self.peers.request(owner, Request::LookUp(code.to_owned()), REQUEST_TIMEOUT).await {
             Ok(Reply::Found(result)) => Ok(result?),
             Ok(reply) => Err(Unavailable::NoEffect(format!("{owner} answered {reply:?}"))),
-            // Nothing was counted yet, and a look-up has no effect of its own.
+            // The request had no effect: the redirect has not been counted yet, and a lookup changes nothing.
             Err(error) => Err(Unavailable::NoEffect(error.to_string())),
         }
     }
@@ -216,7 +217,7 @@ impl OwnedLinks {
 }
 
 impl Write {
-    /// The link that it is about.
+    /// Returns the code of the link that is being written.
     fn code(&self) -> &str {
         match self {
             Write::Create { code, .. }

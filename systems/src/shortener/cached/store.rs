@@ -1,4 +1,5 @@
-//! The truth behind the caches: links in Redis, each with a version that every write raises, in the same transaction.
+//! The source of truth behind the caches. Redis stores each link with a version, and every write increments the version
+//! in the same transaction.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +14,7 @@ use crate::node::monitor::InvariantMonitor;
 use crate::shortener::redis_pool::{Lease, Pool, fail_without_effect};
 use crate::shortener::{Unavailable, WriteResult};
 
-/// Links with versions; clones share their connections.
+/// Versioned links in Redis. Clones share a connection pool.
 #[derive(Clone)]
 pub(super) struct Store {
     pool: Arc<Pool>,
@@ -21,8 +22,8 @@ pub(super) struct Store {
     monitor: InvariantMonitor,
 }
 
-/// How often a compare-and-set starts over when others write between its read and its write, and until when: whoever
-/// asked gives up after [`REQUEST_TIMEOUT`], and is to be answered.
+/// The maximum number of compare-and-set attempts when concurrent writes interfere. Retries also stop after
+/// [`CAS_RETRY_TIMEOUT`], so that the caller gets a response before it times out at [`REQUEST_TIMEOUT`].
 const MAX_CAS_ATTEMPTS: usize = 8;
 const CAS_RETRY_TIMEOUT: Duration = Duration::from_millis(200);
 
@@ -34,7 +35,7 @@ fn version_key(code: &str) -> String {
     format!("version:{code}")
 }
 
-/// What a transaction that raises a version found before, the version, and the target after.
+/// The replies of a versioned write transaction: the write command's reply, the new version and the new target.
 type WriteReplies = (Option<String>, u64, Option<String>);
 
 impl Store {
@@ -46,7 +47,8 @@ impl Store {
         }
     }
 
-    /// Says which target a version has: copies are told apart by their versions alone.
+    /// Reports a version's target to the invariant monitor. Caches compare entries only by version, so all nodes must
+    /// agree on each version's target.
     fn publish(&self, code: &str, entry: Entry) -> Entry {
         let version_label = format!("{} of {code}", entry.version);
         self.monitor.check_agreement(
@@ -58,7 +60,7 @@ impl Store {
         entry
     }
 
-    /// A link as it is.
+    /// Reads a link's current target and version.
     pub(super) async fn read(&self, code: &str) -> Result<Entry, Unavailable> {
         let mut lease = self.pool.lease().await?;
         let result = lease.run_pipeline(pipe().atomic().get(link_key(code)).get(version_key(code))).await;
@@ -67,7 +69,7 @@ impl Store {
         Ok(self.publish(code, Entry { version: version.unwrap_or(0), url }))
     }
 
-    /// Does a write; answers it, with the link as it is then.
+    /// Executes a write. Returns its result and the link's entry after the write.
     pub(super) async fn write(&self, write: &Write) -> Result<(WriteResult, Entry), Unavailable> {
         match write {
             Write::Create { code, url } => {
@@ -101,14 +103,15 @@ impl Store {
         }
     }
 
-    /// Creates a link that does not exist; returns the target of one that does.
+    /// Creates the link if it does not exist. Otherwise returns its current target.
     async fn set_if_absent(&self, code: &str, url: &str) -> Result<(Option<String>, Entry), Unavailable> {
         let mut transaction = pipe();
         transaction.atomic().cmd("SET").arg(link_key(code)).arg(url).arg("NX").arg("GET");
         self.run_versioned(code, transaction).await
     }
 
-    /// Runs a transaction of one command and raises the version with it; a version that counts too much does no harm.
+    /// Runs a single-command transaction and increments the link's version with it. Incrementing the version when the
+    /// command changes nothing is harmless.
     async fn run_versioned(&self, code: &str, transaction: Pipeline) -> Result<(Option<String>, Entry), Unavailable> {
         let mut lease = self.pool.lease().await?;
         let (previous_url, entry) = run_versioned_on(&mut lease, code, transaction).await?.ok_or_else(|| {
@@ -123,7 +126,8 @@ impl Store {
         let start_time = Instant::now();
         for _ in (0..MAX_CAS_ATTEMPTS).take_while(|_| start_time.elapsed() < CAS_RETRY_TIMEOUT) {
             fail_without_effect(lease.run::<()>(cmd("WATCH").arg(link_key(code)).arg(version_key(code))).await)?;
-            // In one command: a write between two would pair the old target with its own version, and no copy would ever yield.
+            // Both keys must be read in one command. A write between two reads would pair the old target with the new
+            // version, and caches would then keep the wrong entry.
             let result = lease.run(cmd("MGET").arg(link_key(code)).arg(version_key(code))).await;
             let (url, version): (Option<String>, Option<u64>) = fail_without_effect(result)?;
             if url.as_deref() != Some(old) {
@@ -144,7 +148,8 @@ impl Store {
     }
 }
 
-/// `None` if Redis refused because a watched key was written.
+/// Runs `transaction` on `lease` and increments the link's version with it. Returns `None` if Redis aborted the
+/// transaction because a watched key changed.
 async fn run_versioned_on(
     lease: &mut Lease<'_>,
     code: &str,

@@ -1,8 +1,8 @@
-//! How often each link was followed: every incarnation of a node keeps the list of the redirects that it gave, and the nodes copy
-//! what they lack of each other's lists, so that each redirect counts once, wherever it is shown.
+//! Counts how often each link was followed. Every incarnation of a node keeps a list of the redirects that it served.
+//! Nodes fetch the missing parts of each other's lists, so every node counts each redirect once.
 //!
-//! A redirect is on the node's disk before it is answered. An incarnation that ends without warning may have shown others more than
-//! it had synced: the next incarnation keeps a list of its own, under a name of its own.
+//! A redirect is synced to disk before the response is sent. An incarnation that crashes may have shared redirects that
+//! it had not synced yet. The next incarnation therefore starts a new list under a new name.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -13,35 +13,35 @@ use crate::node::Node;
 use crate::node::disk::DiskError;
 use crate::node::journal::{Journal, JournalError};
 
-/// At most this many redirects are copied at a time.
+/// The maximum number of redirects in one reply.
 const MAX_BATCH_SIZE: usize = 500;
 
-/// How much of each incarnation's list a node has.
+/// The number of entries that a node has from each incarnation's list.
 pub(super) type ListLengths = BTreeMap<Arc<str>, usize>;
 
-/// A piece of one incarnation's list.
+/// A contiguous segment of one incarnation's list of redirects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Segment {
-    /// The node, and which incarnation: `n1/2`.
+    /// The node and its incarnation number, such as `n1/2`.
     #[serde(rename = "life")]
     pub(super) incarnation: Arc<str>,
-    /// How many redirects come before it.
+    /// The number of redirects in the list before this segment.
     pub(super) after: usize,
-    /// The links that were followed.
+    /// The codes of the links that were followed.
     pub(super) followed: Vec<Arc<str>>,
 }
 
-/// A record of the journal.
+/// A journal record.
 #[derive(Debug, Serialize, Deserialize)]
 enum Record {
     /// A new incarnation began.
     #[serde(rename = "Life")]
     Incarnation(Arc<str>),
-    /// The present incarnation gave a redirect.
+    /// The current incarnation served a redirect for this link.
     Followed(Arc<str>),
 }
 
-/// The redirects that a node knows of; clones are the same.
+/// The redirects that a node knows about. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Tally {
     incarnation: Arc<str>,
@@ -56,7 +56,7 @@ struct Lists {
 }
 
 impl Tally {
-    /// Begins an incarnation of `node`, with what its earlier incarnations left on its disk.
+    /// Starts a new incarnation of `node` and loads the redirects that earlier incarnations saved to disk.
     pub(super) async fn open(node: &Node) -> Result<Tally, JournalError> {
         let (journal, records) = Journal::open(&node.disk, "redirects")?;
         let mut lists = Lists::default();
@@ -74,31 +74,31 @@ impl Tally {
         Ok(Tally { incarnation, journal, lists: Arc::new(Mutex::new(lists)) })
     }
 
-    /// Counts one redirect of this node; it is durable when this returns.
+    /// Counts a redirect that this node served. The count is durable when this method returns.
     pub(super) async fn record_redirect(&self, code: &str) -> Result<(), DiskError> {
         let code: Arc<str> = code.into();
-        // The journal first: the order on the disk is the order of the list.
+        // Append to the journal first, so that the order on disk matches the order in the list.
         self.journal.append(&Record::Followed(code.clone()))?;
         self.lists().append(&self.incarnation, code);
         self.journal.sync().await
     }
 
-    /// The name of this incarnation of the node.
+    /// Returns the name of the node's current incarnation.
     pub(super) fn incarnation(&self) -> &Arc<str> {
         &self.incarnation
     }
 
-    /// How often a link was followed, as far as this node knows.
+    /// Returns the number of redirects for a link that this node knows about.
     pub(super) fn total(&self, code: &str) -> u64 {
         self.lists().totals.get(code).copied().unwrap_or(0)
     }
 
-    /// How much this node knows.
+    /// Returns the length of each incarnation's list on this node.
     pub(super) fn list_lengths(&self) -> ListLengths {
         self.lists().by_incarnation.iter().map(|(incarnation, list)| (incarnation.clone(), list.len())).collect()
     }
 
-    /// What this node knows and another, that knows so much, does not: at most [`MAX_BATCH_SIZE`] redirects of it.
+    /// Returns up to [`MAX_BATCH_SIZE`] redirects that a peer is missing, given the lengths of the peer's lists.
     pub(super) fn missing_from(&self, peer_lengths: &ListLengths) -> Vec<Segment> {
         let lists = self.lists();
         let mut remaining = MAX_BATCH_SIZE;
@@ -114,7 +114,7 @@ impl Tally {
         segments
     }
 
-    /// Takes over what another node knew; what was known before changes nothing.
+    /// Merges segments from another node. Redirects that this node already has are ignored.
     pub(super) fn merge(&self, segments: Vec<Segment>) {
         let mut lists = self.lists();
         for Segment { incarnation, after, followed } in segments {
@@ -146,7 +146,7 @@ mod tests {
     use crate::node::disk::SimulatedDisk;
     use crate::test_cluster::standalone_node;
 
-    /// The tally of a new incarnation of a node on this disk.
+    /// Returns the redirect counter for a new incarnation of a node on this disk.
     fn start_incarnation(name: &str, disk: &SimulatedDisk) -> Tally {
         Tally::open(&standalone_node(name, disk))
             .now_or_never()

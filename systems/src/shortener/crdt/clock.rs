@@ -1,20 +1,23 @@
-//! Hybrid logical clocks: stamps that follow causes like Lamport's and stay as near to the wall clock as causes allow.
+//! Hybrid logical clocks. Their timestamps respect causality like Lamport timestamps, and stay as close to the wall
+//! clock as causality allows.
 //!
-//! Source: Kulkarni, Demirbas, Madappa, Avva and Leone, "Logical Physical Clocks" (OPODIS 2014). As in its section 6, the
-//! physical and the logical part share one word, so that a stamp is one number.
+//! Source: Kulkarni, Demirbas, Madappa, Avva and Leone, "Logical Physical Clocks" (OPODIS 2014). As in section 6 of the
+//! paper, the physical and logical parts are packed into a single integer.
 
 use serde::{Deserialize, Serialize};
 
 use crate::node::clock::Clock;
 
-/// Bits of the logical part.
+/// The number of bits in the logical part of a timestamp.
 const LOGICAL_BITS: u32 = 16;
 
-/// A moment: milliseconds of a wall clock above, a count of events within the same millisecond below.
+/// A hybrid timestamp. The high bits hold wall-clock milliseconds, and the low bits count events within the same
+/// millisecond.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Timestamp(pub(super) u64);
 
-/// One node's clock. What it stamps is later than all that it has stamped or witnessed, whatever the wall clock does.
+/// A node's hybrid logical clock. Each new timestamp is greater than every timestamp that the clock has issued or
+/// observed, even if the wall clock jumps.
 #[derive(Debug)]
 pub(super) struct HybridClock {
     wall: Clock,
@@ -26,7 +29,8 @@ impl HybridClock {
         HybridClock { wall, latest: Timestamp::default() }
     }
 
-    /// The stamp of a new event. A count that overflows runs into the next millisecond, which keeps the order.
+    /// Returns the timestamp for a new event. If the logical counter overflows, it carries into the next millisecond,
+    /// which preserves the order.
     pub(super) fn tick(&mut self) -> Timestamp {
         let wall_ms = u64::try_from(self.wall.now().as_millis()).unwrap_or(u64::MAX);
         let wall = wall_ms.min(u64::MAX >> LOGICAL_BITS) << LOGICAL_BITS;
@@ -34,7 +38,7 @@ impl HybridClock {
         self.latest
     }
 
-    /// Takes note of a stamp that came from elsewhere: everything from now on is later.
+    /// Observes a timestamp from another source, so that all future timestamps are greater.
     pub(super) fn observe(&mut self, stamp: Timestamp) {
         self.latest = self.latest.max(stamp);
     }

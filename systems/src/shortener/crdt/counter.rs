@@ -1,7 +1,7 @@
-//! A counter that only grows: everybody counts alone, the value is the sum.
+//! A grow-only counter (G-Counter). Each actor increments its own entry, and the value is the sum of all entries.
 //!
-//! Source: Shapiro, Preguiça, Baquero and Zawirski, "A comprehensive study of Convergent and Commutative Replicated Data
-//! Types" (2011), specification 6.
+//! Source: Shapiro, Preguiça, Baquero and Zawirski, "A comprehensive study of Convergent and Commutative Replicated
+//! Data Types" (2011), specification 6.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::version::Actor;
 
-/// How often each actor counted.
+/// A grow-only counter that stores each actor's number of increments.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct GCounter(BTreeMap<Actor, u64>);
 
@@ -22,7 +22,7 @@ impl GCounter {
         self.0.values().fold(0, |sum, count| sum.saturating_add(*count))
     }
 
-    /// Joins: of each actor the higher count, which is the later.
+    /// Merges `other` by taking each actor's higher count, which is the more recent count.
     pub(super) fn merge(&mut self, other: &GCounter) {
         for (actor, &count) in &other.0 {
             let local_count = self.0.entry(actor.clone()).or_default();
@@ -30,7 +30,8 @@ impl GCounter {
         }
     }
 
-    /// Adds, which is no join: what is merged twice counts twice.
+    /// Returns the sum of both counters. This is not a valid merge because it is not idempotent: merging a counter
+    /// twice counts it twice.
     pub(super) fn sum_with(&self, other: &GCounter) -> GCounter {
         let mut sum = self.clone();
         for (actor, count) in &other.0 {

@@ -1,8 +1,9 @@
-//! Anti-entropy: a node asks each peer in turn for what it has not seen yet, for as long as it lives.
+//! Anti-entropy: a node repeatedly pulls the changes that it is missing from each peer.
 //!
-//! The question is a version vector, so that a peer without news costs one small message each way; news comes in chunks of
-//! bounded size. The first question after a start, a heal or a peer's return is as good as any: nothing is kept for a peer
-//! that is away. Source: Demers et al., "Epidemic Algorithms for Replicated Database Maintenance" (PODC 1987).
+//! A pull request carries a version vector, so a peer with no new changes costs one small message in each direction.
+//! Changes are sent in chunks of bounded size. Nodes keep no state for an unreachable peer, so the first pull after a
+//! restart or a healed partition needs no special handling. Source: Demers et al., "Epidemic Algorithms for Replicated
+//! Database Maintenance" (PODC 1987).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,20 +16,20 @@ use super::version::VersionVector;
 use crate::net::peers::{self, Peers};
 use crate::node::{Node, NodeError, spawn};
 
-/// Between two questions to the same peer.
+/// The interval between two pulls from the same peer.
 const PULL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// How long a peer has for an answer.
+/// The timeout for a peer's reply.
 const PULL_TIMEOUT: Duration = Duration::from_millis(400);
 
-/// A question: what do you have that I have not seen, after this code?
+/// A request for the links with changes that `seen` does not cover, starting after the code `after`.
 #[derive(Debug, Serialize, Deserialize)]
 struct Pull {
     seen: VersionVector,
     after: Option<String>,
 }
 
-/// Pulls from every peer, and answers their questions until the host is stopped.
+/// Pulls from every peer and serves their pull requests until the host is stopped.
 pub(super) async fn run(node: &Node, store: Store) -> Result<(), NodeError> {
     let peers: Peers<Pull, Chunk> = Peers::new(node);
     for peer in node.peers.clone() {
@@ -49,7 +50,7 @@ pub(super) async fn run(node: &Node, store: Store) -> Result<(), NodeError> {
     peers::serve(node, handler).await
 }
 
-/// Takes over all that `peer` has and this node has not seen.
+/// Fetches and merges all changes that `peer` has and this node is missing.
 async fn pull(peers: &Peers<Pull, Chunk>, peer: &Arc<str>, store: &Store) -> Result<(), NodeError> {
     let seen = store.seen();
     let (mut after, mut first_chunk_version) = (None, None);
@@ -57,7 +58,8 @@ async fn pull(peers: &Peers<Pull, Chunk>, peer: &Arc<str>, store: &Store) -> Res
         let request = Pull { seen: seen.clone(), after: after.take() };
         let chunk = peers.request(peer, request, PULL_TIMEOUT).await?;
         after = chunk.links.last().map(|(code, _)| code.clone());
-        // What the peer had seen when it sent the first chunk is surely in one of the chunks; later news may not be.
+        // Only the first chunk's version vector is safe to adopt. The chunks contain every change that it covers, but
+        // they may miss later changes.
         first_chunk_version.get_or_insert(chunk.seen);
         store.merge_links(chunk.links)?;
         if !chunk.more {

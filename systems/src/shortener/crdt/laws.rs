@@ -1,5 +1,5 @@
-//! The laws of a join: in whatever order, however often and in whatever groups states are merged, the result is the same,
-//! and it holds all that went into it.
+//! Property tests for the CRDT merge. The result must not depend on the order, repetition or grouping of merges, and it
+//! must include all of its inputs.
 
 use proptest::prelude::*;
 
@@ -9,14 +9,14 @@ use super::replica::Replica;
 use super::version::{Actor, Dot};
 use crate::node::clock::Clock;
 
-/// A step in the life of some copies of a link.
+/// An operation on one replica of a link.
 #[derive(Clone, Copy, Debug)]
 enum Step {
     Add(u8),
     Put(u8),
     Clear,
     Count,
-    /// Another copy is merged into this one.
+    /// Merges the replica with this index into the current replica.
     MergeFrom(usize),
 }
 
@@ -37,7 +37,8 @@ fn actor(replica: usize) -> Actor {
     Actor { node: format!("n{replica}").into(), incarnation: 1 }
 }
 
-/// Copies that lived through these steps: only such states exist, and only for them the laws need to hold.
+/// Applies the steps and returns the resulting replicas. The merge laws only need to hold for states that are reachable
+/// in this way.
 fn apply_steps(steps: &[(usize, Step)]) -> Vec<Link> {
     let mut replicas = vec![Link::default(); REPLICA_COUNT];
     for (at, (replica, step)) in (1..).zip(steps) {
@@ -120,7 +121,7 @@ proptest! {
     }
 }
 
-/// All chunks of `from` that `to` lacks, as gossip asks for them.
+/// Pulls every chunk that `to` is missing from `from`, in the same way as gossip.
 fn pull(to: &mut Replica, from: &Replica) {
     let seen = to.seen().clone();
     let mut after = None;

@@ -1,10 +1,14 @@
-//! One link as a replicated data type: an observed-remove set of targets with their times, and a count of redirects.
+//! A link as a CRDT: an observed-remove set of timestamped targets, plus a redirect counter.
 //!
-//! A write adds its target and removes those that it has seen, so that concurrent ones survive side by side: a
-//! multi-value register, whose latest value is the winner. A link exists while it has a target, so that all links together
-//! are an observed-remove set: a delete takes away what it has seen, and a concurrent create wins. What was removed is
-//! distinguished from what is not known yet by `seen`, without tombstones. Sources: Bieniusa et al., "An Optimized Conflict-free
-//! Replicated Set" (2012); Almeida, Shoker and Baquero, "Delta State Replicated Data Types" (2018), section 7.
+//! A write adds its target and removes the targets that it has observed, so concurrent targets coexist. The result is a
+//! multi-value register in which the latest value wins.
+//!
+//! A link exists as long as it has a target, so the set of all links is also an observed-remove set. A delete removes
+//! only the targets that it has observed, and a concurrent create wins. The version vector `seen` distinguishes removed
+//! targets from targets that have not arrived yet, so no tombstones are needed.
+//!
+//! Sources: Bieniusa et al., "An Optimized Conflict-free Replicated Set" (2012); Almeida, Shoker and Baquero, "Delta
+//! State Replicated Data Types" (2018), section 7.
 
 use std::collections::BTreeSet;
 
@@ -14,12 +18,12 @@ use super::counter::GCounter;
 use super::version::{Dot, VersionVector};
 use crate::shortener::{Target, describe_link};
 
-/// A link's state; it is only ever changed by steps that grow it and joined with [`Link::merge`].
+/// The state of a link. Every update grows the state monotonically, and replicas are combined with [`Link::merge`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Link {
-    /// The changes of this link that are part of this state.
+    /// The version vector of the changes that this state includes.
     seen: VersionVector,
-    /// The latest is the winner.
+    /// The concurrent targets, ordered by dot. The latest target wins.
     targets: BTreeSet<(Dot, String)>,
     redirects: GCounter,
 }
@@ -33,12 +37,12 @@ impl Link {
         self.redirects.value()
     }
 
-    /// The winner's url.
+    /// Returns the URL of the winning target.
     pub(super) fn winner(&self) -> Option<&str> {
         self.targets.last().map(|(_, url)| url.as_str())
     }
 
-    /// The winner with its siblings, each url once; `None` if the link does not exist.
+    /// Returns the winning URL and its siblings without duplicates, or `None` if the link does not exist.
     pub(super) fn target(&self) -> Option<Target> {
         let url = self.winner()?.to_owned();
         let siblings: BTreeSet<&String> = self.targets.iter().map(|(_, url)| url).collect();
@@ -46,7 +50,8 @@ impl Link {
         Some(Target { url, siblings })
     }
 
-    /// The winner, its siblings and its redirects, as a reader of the run sees them; `None` if the link does not exist.
+    /// Describes the winning URL, its siblings and the redirect count for run reports. Returns `None` if the link does
+    /// not exist.
     pub(super) fn describe(&self) -> Option<String> {
         let Target { url, siblings } = self.target()?;
         let siblings_suffix =
@@ -54,20 +59,20 @@ impl Link {
         Some(describe_link(&(url + &siblings_suffix), self.redirects()))
     }
 
-    /// Adds a target to those that are there. Doing it again under a new dot protects it from deletes that saw only the
-    /// old one.
+    /// Adds a target and keeps the existing targets. Re-adding a target under a new dot protects it from deletes that
+    /// observed only the old dot.
     pub(super) fn add(&mut self, dot: Dot, url: &str) {
         self.targets.retain(|(_, existing_url)| existing_url != url);
         self.insert_target(dot, url);
     }
 
-    /// Puts a target in the place of all that were seen here.
+    /// Replaces all targets that this replica has observed with a new target.
     pub(super) fn put(&mut self, dot: Dot, url: &str) {
         self.targets.clear();
         self.insert_target(dot, url);
     }
 
-    /// Removes all targets that were seen here.
+    /// Removes all targets that this replica has observed.
     pub(super) fn clear(&mut self, dot: Dot) {
         self.targets.clear();
         self.seen.observe(dot);
@@ -84,7 +89,8 @@ impl Link {
         self.seen.observe(dot);
     }
 
-    /// Joins: a target stays if both have it, or if the other has not seen it yet.
+    /// Merges `other` into this state. A target survives if both states have it, or if the state that lacks it has not
+    /// observed it yet.
     pub(super) fn merge(&mut self, other: &Link) {
         self.targets.retain(|target| other.targets.contains(target) || !other.seen.covers(&target.0));
         let unseen = other.targets.iter().filter(|(dot, _)| !self.seen.covers(dot));
@@ -93,28 +99,29 @@ impl Link {
         self.redirects.merge(&other.redirects);
     }
 
-    /// Both joined.
+    /// Returns the merge of both states.
     pub(super) fn merged(&self, other: &Link) -> Link {
         let mut joined = self.clone();
         joined.merge(other);
         joined
     }
 
-    /// Both joined, but for the redirects, which are added up: what `crdt-sum` does wrong.
+    /// Merges both states but adds up the redirect counts. This is the deliberate bug in `crdt-sum`.
     pub(super) fn merged_adding_counts(&self, other: &Link) -> Link {
         let mut joined = self.merged(other);
         joined.redirects = self.redirects.sum_with(&other.redirects);
         joined
     }
 
-    /// Both joined, but what either still has stays: what `crdt-resurrects` does wrong.
+    /// Merges both states but keeps every target that either state has, even if the other removed it. This is the
+    /// deliberate bug in `crdt-resurrects`.
     pub(super) fn merged_keeping_removed(&self, other: &Link) -> Link {
         let mut joined = self.merged(other);
         joined.targets.extend(self.targets.union(&other.targets).cloned());
         joined
     }
 
-    /// About how many bytes a message spends on it.
+    /// Returns the approximate size of this link in a message, in bytes.
     pub(super) fn size_bytes(&self) -> usize {
         let url_bytes: usize = self.targets.iter().map(|(_, url)| url.len()).sum();
         url_bytes + 64 * (self.targets.len() + self.seen.iter().count() + 1)

@@ -1,18 +1,19 @@
-//! `crdt`: every node has a copy of all links, answers from it, and tells the others afterwards. Copies that have seen the
-//! same changes are the same, in whatever order they saw them.
+//! The `crdt` system. Every node stores a replica of all links, serves requests from it, and shares changes
+//! asynchronously. Replicas that have seen the same changes are equal, regardless of the order of the changes.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`clock`] | hybrid logical clocks, which decide who wins |
-//! | [`version`] | names of changes, and version vectors |
-//! | [`counter`], [`link`] | the replicated data types |
-//! | [`replica`], [`store`] | one node's copy, and how it survives |
-//! | [`gossip`] | how copies learn of one another's changes |
-//! | [`weakened`] | variants that leave a rule out |
+//! | [`clock`] | Hybrid logical clocks, which decide which concurrent write wins |
+//! | [`version`] | Change IDs (dots) and version vectors |
+//! | [`counter`], [`link`] | The replicated data types |
+//! | [`replica`], [`store`] | A node's replica and its persistence |
+//! | [`gossip`] | Anti-entropy between replicas |
+//! | [`weakened`] | Buggy variants |
 //!
-//! Source: Shapiro, Preguiça, Baquero and Zawirski, "Conflict-free Replicated Data Types" (SSS 2011). The types are our own:
-//! those of the `crdts` crate hold what they defer in hash maps with structures as keys, which have no JSON form and no
-//! order that two runs would share.
+//! Source: Shapiro, Preguiça, Baquero and Zawirski, "Conflict-free Replicated Data Types" (SSS 2011).
+//!
+//! This module does not use the `crdts` crate. That crate keeps deferred operations in hash maps with struct keys,
+//! which cannot be serialized as JSON and have a nondeterministic order.
 
 mod clock;
 mod counter;
@@ -35,7 +36,7 @@ use crate::system::description::{Failure, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 use store::Store;
 
-/// The system: every live node answers, and all agree in the end.
+/// The CRDT-based link shortener. Every live node serves requests, and all nodes eventually converge.
 pub const CRDT: System = System {
     name: "crdt",
     about: "link shortener on conflict-free replicated data types (CRDTs), synchronized by gossip",
@@ -65,24 +66,24 @@ pub const CRDT: System = System {
     start: |node| start(node, CORRECT_RULES),
 };
 
-/// What becomes of a link that a peer sends.
+/// How a node combines a link from a peer with its local state.
 #[derive(Clone, Copy, Debug)]
 enum MergeStrategy {
-    /// It is merged with the own state.
+    /// Merges the peer's state with the local state.
     Merge,
-    /// It takes the place of the own state.
+    /// Overwrites the local state with the peer's state.
     Replace,
-    /// It is merged, but the redirects of both are added up.
+    /// Merges the states, but adds up their redirect counts.
     AddCounts,
-    /// All targets of both stay, whatever was removed.
+    /// Keeps all targets of both states, including removed targets.
     KeepRemoved,
 }
 
-/// What sets one variant apart from another.
+/// The settings that distinguish the variants.
 #[derive(Clone, Copy, Debug)]
 struct Rules {
     merge_strategy: MergeStrategy,
-    /// Whether a change is on the disk before it is answered.
+    /// Whether a change is synced to disk before it is acknowledged.
     sync_before_ack: bool,
 }
 
@@ -96,7 +97,7 @@ fn start(node: Node, rules: Rules) -> NodeFuture {
     })
 }
 
-/// Links that this node has a copy of.
+/// Serves links from this node's local replica.
 struct CrdtLinks(Store);
 
 #[async_trait]
@@ -112,7 +113,7 @@ impl Links for CrdtLinks {
         create.await
     }
 
-    /// Counts a redirect, so it is a write too.
+    /// Following a link increments its redirect count, so it is also a write.
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let follow = self.0.update(code, |link, dot| match link.target() {
             None => Err(None),

@@ -1,8 +1,8 @@
-//! One node's copy of all links, and what of it another copy lacks.
+//! A node's replica of all links, and the computation of the changes that a peer is missing.
 //!
-//! Copies are compared by version vectors: whoever shows what it has seen is sent the links that changed since, and
-//! nothing else (Almeida, Shoker and Baquero, "Delta State Replicated Data Types", 2018, section 5.1; the delta of a link
-//! is the link).
+//! Replicas are compared by version vector. A peer sends its version vector and receives only the links that have
+//! changed since (Almeida, Shoker and Baquero, "Delta State Replicated Data Types", 2018, section 5.1). The delta for a
+//! link is the link's entire state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -14,31 +14,31 @@ use super::link::Link;
 use super::version::{Actor, Dot, VersionVector};
 use crate::node::clock::Clock;
 
-/// At most this many bytes of links go into one message, but at least one link.
+/// The maximum size of the links in one message, in bytes. A single link can exceed this limit.
 const MAX_CHUNK_BYTES: usize = 16 << 10;
 
-/// Links by their codes.
+/// A map from codes to links.
 type Links = BTreeMap<String, Link>;
 
-/// A node's copy.
+/// A node's in-memory replica of all links.
 #[derive(Debug)]
 pub(super) struct Replica {
     local_actor: Actor,
     clock: HybridClock,
     links: Links,
-    /// Every change in here is part of `links`, which may hold more.
+    /// The changes that `links` is known to include. `links` may also include later changes.
     seen: VersionVector,
-    /// Of each actor, the link of each change that is that link's latest by this actor.
+    /// An index that maps each actor to its latest change to each link, as a map from timestamp to link code.
     latest_changes: BTreeMap<Actor, BTreeMap<Timestamp, String>>,
 }
 
-/// Some of the links that a peer lacks, in the order of their codes.
+/// A batch of links that a peer is missing, sorted by code.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Chunk {
     pub(super) links: Vec<(String, Link)>,
-    /// Whether there are others after the last of these.
+    /// Whether more links follow this chunk.
     pub(super) more: bool,
-    /// What the sender had seen.
+    /// The sender's version vector.
     pub(super) seen: VersionVector,
 }
 
@@ -62,23 +62,23 @@ impl Replica {
         &self.links
     }
 
-    /// A link's state; one that was never heard of is the same as one without any change.
+    /// Returns a link's state. An unknown link is equivalent to a link with no changes.
     pub(super) fn link(&self, code: &str) -> Link {
         self.links.get(code).cloned().unwrap_or_default()
     }
 
-    /// The name of this node's next change.
+    /// Returns the ID for this node's next change.
     pub(super) fn next_dot(&mut self) -> Dot {
         Dot { at: self.clock.tick(), by: self.local_actor.clone() }
     }
 
-    /// Stores this node's own change of a link.
+    /// Stores a local change to a link.
     pub(super) fn apply_local_change(&mut self, code: &str, updated_link: Link) {
         self.seen.observe(Dot { at: updated_link.seen().latest(&self.local_actor), by: self.local_actor.clone() });
         self.store(code, updated_link);
     }
 
-    /// Puts `link` in the place of what was stored.
+    /// Replaces the stored state of a link and updates the change index.
     pub(super) fn store(&mut self, code: &str, link: Link) {
         if let Some(old_link) = self.links.get(code) {
             for (actor, at) in old_link.seen().iter() {
@@ -94,12 +94,13 @@ impl Replica {
         self.links.insert(code.to_owned(), link);
     }
 
-    /// Takes note that all that `seen` covers is part of this copy.
+    /// Records that this replica includes every change that `seen` covers.
     pub(super) fn mark_seen(&mut self, seen: &VersionVector) {
         self.seen.merge(seen);
     }
 
-    /// Links after the code `after` with changes that `peer_version` does not cover, as many as fit into a message.
+    /// Returns the links with changes that `peer_version` does not cover. The chunk starts after the code `after` and
+    /// holds as many links as fit in one message.
     pub(super) fn newer_than(&self, peer_version: &VersionVector, after: Option<&str>) -> Chunk {
         let mut codes = BTreeSet::new();
         for (actor, changes) in &self.latest_changes {

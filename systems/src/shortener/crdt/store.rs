@@ -1,5 +1,5 @@
-//! A node's copy of the links and the journal that keeps it: a change is on the disk before it is answered, and what a peer is
-//! told to be seen, before it is told.
+//! A node's replica and the journal that persists it. A change is synced to disk before it is acknowledged. A version
+//! vector that is adopted from a peer is synced before it is advertised.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -15,17 +15,17 @@ use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
 use crate::shortener::Unavailable;
 
-/// The journal is rewritten when it holds this many records more than twice as many as there are links.
+/// The journal is compacted when it has more than two records per link plus this many extra records.
 const COMPACTION_SLACK: usize = 1000;
 
-/// A line of the journal; the state is the last record of each link and the join of all that was seen.
+/// A journal record. Replay uses the last record of each link, and merges all version vectors.
 #[derive(Debug, Serialize, Deserialize)]
 enum Record {
     Link(String, Link),
     Seen(VersionVector),
 }
 
-/// The durable copy; clones are the same.
+/// A node's durable replica. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Store {
     state: Arc<Mutex<State>>,
@@ -38,16 +38,17 @@ pub(super) struct Store {
 struct State {
     replica: Replica,
     record_count: usize,
-    /// A sync failed: nobody knows what of the journal is durable until it is rewritten.
+    /// Set after a failed sync. The journal's durability is then unknown until the journal is rewritten.
     sync_failed: bool,
 }
 
 impl Store {
-    /// Begins a new incarnation of the node, on what its disk kept of the ones before.
+    /// Starts a new incarnation of the node and loads the state that earlier incarnations saved to disk.
     pub(super) fn open(node: &Node, rules: Rules) -> Result<Store, JournalError> {
         let (incarnations, past_incarnations) = Journal::<u64>::open(&node.disk, "lives")?;
         let incarnation = past_incarnations.last().unwrap_or(&0) + 1;
-        // Before the first change is signed with it: an incarnation that is forgotten would be lived twice.
+        // Persist the incarnation number before any change uses it. Otherwise a crash could cause the number to be
+        // reused.
         incarnations.rewrite([&incarnation])?;
         node.board.begin_incarnation(&node.id, "lives", incarnation);
         let (journal, records) = Journal::open(&node.disk, "links")?;
@@ -67,7 +68,7 @@ impl Store {
         Ok(Store { state: Arc::new(Mutex::new(state)), journal, rules, states })
     }
 
-    /// A link as this copy has it.
+    /// Returns this replica's state for a link.
     pub(super) fn link(&self, code: &str) -> Link {
         self.state().replica.link(code)
     }
@@ -76,12 +77,12 @@ impl Store {
         self.state().replica.seen().clone()
     }
 
-    /// What of this copy somebody who has seen `peer_version` lacks.
+    /// Returns the next chunk of links that a peer with the version vector `peer_version` is missing.
     pub(super) fn newer_than(&self, peer_version: &VersionVector, after: Option<&str>) -> Chunk {
         self.state().replica.newer_than(peer_version, after)
     }
 
-    /// Changes a link under a new dot, durably; `change` says with an `Err` that there is nothing to change.
+    /// Durably updates a link under a new dot. The closure returns `Err` with its result if there is nothing to update.
     pub(super) async fn update<T>(
         &self,
         code: &str,
@@ -104,7 +105,7 @@ impl Store {
         Ok(result)
     }
 
-    /// Joins links that a peer sent with this copy.
+    /// Merges links from a peer into this replica.
     pub(super) fn merge_links(&self, links: Vec<(String, Link)>) -> Result<(), DiskError> {
         let mut state = self.state();
         for (code, remote_link) in links {
@@ -127,8 +128,8 @@ impl Store {
         Ok(())
     }
 
-    /// Takes note, durably, that all that `seen` covers was absorbed. Only then are others told so: what a copy claims
-    /// to have seen nobody will send it again.
+    /// Durably records that every change covered by `seen` has been merged. The version vector is advertised only after
+    /// the sync, because peers never resend a change that a replica claims to have.
     pub(super) async fn mark_seen(&self, seen: VersionVector) -> Result<(), DiskError> {
         if self.state().replica.seen().includes(&seen) {
             return Ok(());
@@ -148,7 +149,7 @@ impl Store {
         Ok(())
     }
 
-    /// Puts one record for each link in the place of all.
+    /// Compacts the journal to one record per link, plus the version vector.
     fn rewrite(&self, state: &mut State) -> Result<(), DiskError> {
         let links = state.replica.links().iter().map(|(code, link)| Record::Link(code.clone(), link.clone()));
         let records: Vec<Record> = links.chain([Record::Seen(state.replica.seen().clone())]).collect();
@@ -173,7 +174,7 @@ impl Store {
     }
 }
 
-/// What could not even be appended did not happen.
+/// Converts a failed append into an error. A change that was never appended has no effect.
 fn no_effect_error(error: &DiskError) -> Unavailable {
     Unavailable::NoEffect(error.to_string())
 }

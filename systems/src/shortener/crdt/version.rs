@@ -1,4 +1,5 @@
-//! Who changed something and when, and how much of everybody's changes somebody has seen.
+//! Change IDs (dots), which record who made a change and when, and version vectors, which record the changes that a
+//! replica has seen.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use super::clock::Timestamp;
 
-/// One incarnation of a node. An incarnation that ended may have told others of changes that its disk never kept, so the next one must
-/// not sign with the same name.
+/// One incarnation of a node. A crashed incarnation may have shared changes that never reached its disk, so the next
+/// incarnation must use a different name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub(super) struct Actor {
@@ -23,7 +24,7 @@ impl fmt::Display for Actor {
     }
 }
 
-/// `n1#2`: a string, because actors are keys of JSON objects.
+/// Converts an actor to a string such as `n1#2`, because actors are used as keys in JSON objects.
 impl From<Actor> for String {
     fn from(actor: Actor) -> String {
         actor.to_string()
@@ -39,15 +40,16 @@ impl TryFrom<String> for Actor {
     }
 }
 
-/// The name of one change: no two have the same. In the order of time, actors decide between equal times.
+/// The unique ID of a change. Dots are ordered by timestamp, and the actor breaks ties.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Dot {
     pub(super) at: Timestamp,
     pub(super) by: Actor,
 }
 
-/// A version vector: of each actor, all changes up to a stamp (Parker et al., "Detection of Mutual Inconsistency in
-/// Distributed Systems", 1983; an actor's stamps grow, so they do as well as counts).
+/// A version vector, which covers each actor's changes up to a timestamp (Parker et al., "Detection of Mutual
+/// Inconsistency in Distributed Systems", 1983). An actor's timestamps increase monotonically, so they work as well as
+/// counters.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct VersionVector(BTreeMap<Actor, Timestamp>);
 
@@ -56,7 +58,7 @@ impl VersionVector {
         self.latest(&dot.by) >= dot.at
     }
 
-    /// The last change of `actor` that was seen; before all changes if none was.
+    /// Returns the timestamp of the latest change seen from `actor`, or the zero timestamp if there is none.
     pub(super) fn latest(&self, actor: &Actor) -> Timestamp {
         self.0.get(actor).copied().unwrap_or_default()
     }
@@ -66,7 +68,7 @@ impl VersionVector {
         *latest = dot.at.max(*latest);
     }
 
-    /// Joins: what either has seen.
+    /// Merges `other`, so that this vector covers every change that either vector covered.
     pub(super) fn merge(&mut self, other: &VersionVector) {
         for (by, at) in other.iter() {
             self.observe(Dot { at, by: by.clone() });
@@ -77,7 +79,7 @@ impl VersionVector {
         self.0.iter().map(|(actor, stamp)| (actor, *stamp))
     }
 
-    /// Whether everything in `other` was seen here.
+    /// Returns whether this vector covers every change that `other` covers.
     pub(super) fn includes(&self, other: &VersionVector) -> bool {
         other.iter().all(|(actor, at)| self.latest(actor) >= at)
     }

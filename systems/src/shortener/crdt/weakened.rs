@@ -1,4 +1,4 @@
-//! Weakened variants: each leaves one rule out, and claims what it can't hold any more.
+//! Buggy variants of `crdt`. Each variant breaks one rule but still claims eventual consistency.
 
 use super::{CORRECT_RULES, CRDT, MergeStrategy, Rules, start};
 use crate::system::description::{Failure, SystemDescription};
@@ -6,7 +6,7 @@ use crate::system::{Claim, Level, MINIMUM, System};
 
 const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Eventual, under: MINIMUM, weakened: true }];
 
-/// Weakened: what a peer sends takes the place of what was there.
+/// A buggy variant in which a peer's state overwrites the local state.
 pub const CRDT_LOSSY: System = System {
     name: "crdt-lossy",
     about: "`crdt`, but a peer's state overwrites the local state instead of being merged",
@@ -31,7 +31,7 @@ pub const CRDT_LOSSY: System = System {
     ..CRDT
 };
 
-/// Weakened: the same redirects are counted each time that copies meet.
+/// A buggy variant that counts the same redirects again on every merge.
 pub const CRDT_SUM: System = System {
     name: "crdt-sum",
     about: "`crdt`, but merging adds up the redirect counts instead of taking the maximum",
@@ -57,7 +57,7 @@ pub const CRDT_SUM: System = System {
     ..CRDT
 };
 
-/// Weakened: a node answers before its disk has the change.
+/// A buggy variant in which a node acknowledges a change before syncing it to disk.
 pub const CRDT_NO_FSYNC: System = System {
     name: "crdt-no-fsync",
     about: "`crdt`, but a node acknowledges a write before syncing it to disk",
@@ -81,7 +81,7 @@ pub const CRDT_NO_FSYNC: System = System {
     ..CRDT
 };
 
-/// Weakened: what was removed comes back from whoever has not heard of it.
+/// A buggy variant in which a replica that has not seen a deletion restores the deleted link.
 pub const CRDT_RESURRECTS: System = System {
     name: "crdt-resurrects",
     about: "`crdt`, but merging ignores deletions, so a deleted link comes back",

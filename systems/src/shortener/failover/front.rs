@@ -1,4 +1,5 @@
-//! The link shortener over whoever is believed primary: one request for each operation, and none is ever sent again.
+//! The link shortener's frontend, which forwards each operation to the node that it believes is the primary. Each
+//! operation is one request, and requests are never retried.
 
 use std::time::Duration;
 
@@ -10,10 +11,11 @@ use super::{Reply, Request};
 use crate::net::peers::Peers;
 use crate::shortener::{Links, Target, Unavailable, WriteResult};
 
-/// How long a front waits for the primary, which may itself wait for its replicas; shorter than a client waits.
+/// The timeout for a request to the primary, which may itself wait for its replicas. This is shorter than the client's
+/// timeout.
 const PRIMARY_TIMEOUT: Duration = Duration::from_millis(600);
 
-/// A node's front.
+/// A node's HTTP frontend.
 pub(super) struct Frontend {
     server: Server,
     peers: Peers<Request, Reply>,
@@ -49,7 +51,7 @@ impl Frontend {
     }
 }
 
-/// A reply to another question than was asked.
+/// Returns the error for a reply that does not match the request.
 fn unexpected_reply(reply: &impl std::fmt::Debug) -> Unavailable {
     Unavailable::MayTakeEffect(format!("the primary answered {reply:?}"))
 }

@@ -1,22 +1,27 @@
-//! `redis-failover`: a primary Redis with asynchronous replicas, and sentinels that promote a replica when the primary is
-//! gone. `redis-wait`: the same, but a write is acknowledged only when a majority of the nodes has it.
+//! The `redis-failover` and `redis-wait` systems. `redis-failover` has a Redis primary with asynchronous replicas, and
+//! sentinels that promote a replica when the primary fails. `redis-wait` also waits until a majority of the nodes has a
+//! write before acknowledging it.
 //!
-//! Every node runs a Redis, a sentinel, and the HTTP front, which sends each operation to whom it believes primary. The
-//! primary's log of writes goes to the replicas behind the acknowledgements. Sentinels that don't hear from the primary for
-//! a second agree by majority that it is down, elect one of them in a new epoch, and that one promotes the replica with the
-//! longest log. A node that learns of a higher epoch follows its primary, and a log that parted from the primary's is thrown
-//! away whole: that is where acknowledged writes go. Source: the Redis documentation, "Replication", "WAIT" and "High
-//! availability with Redis Sentinel"; what becomes of it: Kingsbury 2013, "Call me maybe: Redis" and "Redis redux".
+//! Every node runs a Redis server, a sentinel and an HTTP frontend. The frontend forwards each operation to the node
+//! that it believes is the primary. The primary replicates its write log asynchronously.
 //!
-//! | part | what it is |
+//! If the primary is silent for one second, a majority of the sentinels agrees that it is down and elects a leader in a
+//! new epoch. The leader promotes the replica with the longest log. A node that learns of a higher epoch follows that
+//! epoch's primary. A log that has diverged from the primary's log is discarded entirely, which is how acknowledged
+//! writes get lost.
+//!
+//! Sources: the Redis documentation, "Replication", "WAIT" and "High availability with Redis Sentinel". For the failure
+//! modes, see Kingsbury 2013, "Call me maybe: Redis" and "Redis redux".
+//!
+//! | Module | Purpose |
 //! |---|---|
-//! | `operation` | what a front asks of the primary, executed as one by its engine |
-//! | `store` | a Redis with the log of its writes on the node's disk |
-//! | `server` | a node's Redis, and whom it follows |
-//! | `primary` | executes, replicates, waits for acknowledgements |
-//! | `replica` | takes the primary's log |
-//! | `sentinel` | monitors, votes, promotes |
-//! | `front` | the link shortener over whoever is believed primary |
+//! | `operation` | The operations that the primary executes atomically for a frontend |
+//! | `store` | A Redis engine and its write log on disk |
+//! | `server` | A node's Redis server and its view of the current primary |
+//! | `primary` | Executes operations, replicates them and waits for acknowledgments |
+//! | `replica` | Applies the primary's log |
+//! | `sentinel` | Monitors the primary, votes and promotes a replica |
+//! | `front` | Forwards link shortener requests to the primary |
 
 mod front;
 mod operation;
@@ -46,13 +51,14 @@ use sentinel::Sentinel;
 use server::Server;
 use store::{Entry, LogPosition};
 
-/// Until a failover it is one Redis; claimed beyond that, it is caught.
+/// Without a failover, the system behaves like a single Redis server. The checkers are expected to refute the claim
+/// under faults that cause a failover.
 const CLAIMS: &[Claim] = &[
     Claim { level: Level::Linearizable, under: &["none", "skew"], weakened: false },
     Claim { level: Level::Linearizable, under: MINIMUM, weakened: true },
 ];
 
-/// The system: linearizable while no failover happens.
+/// The link shortener with Sentinel-style failover. It is linearizable as long as no failover happens.
 pub const REDIS_FAILOVER: System = System {
     name: "redis-failover",
     about: "link shortener on a Redis primary with asynchronous replicas and Sentinel-style failover",
@@ -86,7 +92,8 @@ pub const REDIS_FAILOVER: System = System {
     start: |node| start(node, Variant { waits_for_majority: false, longest_log_wins: false }),
 };
 
-/// Weakened: a write waits for a majority, but what a majority does not have is executed all the same, and shown.
+/// A buggy variant in which a write waits for a majority, but is executed and visible even if it never reaches a
+/// majority.
 pub const REDIS_WAIT: System = System {
     name: "redis-wait",
     about: "`redis-failover` with WAIT: a write is acknowledged once a majority has received it",
@@ -116,7 +123,7 @@ pub const REDIS_WAIT: System = System {
     ..REDIS_FAILOVER
 };
 
-/// Weakened: an old primary full of writes that no majority has can win at the heal.
+/// A buggy variant in which an old primary with many unreplicated writes can win when a partition heals.
 pub const REDIS_WAIT_LONGEST: System = System {
     name: "redis-wait-longest",
     about: "`redis-wait`, but the primary with the longer log wins a split brain, regardless of its epoch",
@@ -146,46 +153,47 @@ pub const REDIS_WAIT_LONGEST: System = System {
     ..REDIS_WAIT
 };
 
-/// What distinguishes the systems.
+/// The settings that distinguish the variants.
 #[derive(Clone, Copy, Debug)]
 struct Variant {
-    /// A write is acknowledged only when a majority of the nodes has it.
+    /// Whether a write is acknowledged only after a majority of the nodes has it.
     waits_for_majority: bool,
-    /// A primary that meets one of a higher epoch gives way only if its log is not the longer one.
+    /// Whether a primary that meets a primary of a higher epoch compares log lengths instead of stepping down
+    /// immediately.
     longest_log_wins: bool,
 }
 
-/// How long one node waits for another.
+/// The timeout for a request to another node.
 const PEER_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// Who is primary, and since which epoch. A higher epoch takes the place of a lower one; an epoch has one primary.
+/// An epoch and its primary. Each epoch has one primary, and a higher epoch supersedes a lower epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Reign {
     epoch: u64,
     primary: Arc<str>,
-    /// Two primaries met, and this one won: nobody contests it again.
+    /// Whether this primary won a conflict between two primaries. Such a primary cannot be contested again.
     settled: bool,
 }
 
-/// What nodes ask of each other.
+/// A request from one node to another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Request {
-    /// A front to the primary.
+    /// Sent by a frontend to the primary to execute an operation.
     Execute(Operation),
-    /// A primary to a replica.
+    /// Sent by the primary to a replica to replicate log entries.
     Replicate(LogSegment),
-    /// A sentinel to another node: are you there, and where does your log end?
+    /// A sentinel's ping, which checks that a node is up and requests its log position.
     Hello(Reign),
-    /// A sentinel to another: is the primary of this reign down for you too?
+    /// Sent between sentinels to check whether the receiver also considers this primary down.
     IsDown(Reign),
-    /// A sentinel to another: may I decide in this epoch?
+    /// Sent between sentinels to request a vote for leading the failover in this epoch.
     Vote(u64),
-    /// The elected sentinel to a replica: you are the primary.
+    /// Sent by the elected sentinel to promote a replica to primary.
     Promote(Reign),
 }
 
-/// A piece of the primary's log, for a replica whose log ends at `onto`; the whole of it, for any replica, if that is
-/// `None`.
+/// Log entries for a replica whose log ends at `onto`. If `onto` is `None`, the entries are the primary's entire log
+/// and apply to any replica.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct LogSegment {
     reign: Reign,
@@ -193,18 +201,19 @@ struct LogSegment {
     entries: Vec<Entry>,
 }
 
-/// What nodes reply.
+/// The reply to a [`Request`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Reply {
-    /// The primary executed it.
+    /// The primary executed the operation.
     Executed(Outcome),
-    /// It was not executed, because this node is not the primary: that one is, it believes.
+    /// The operation was not executed because this node is not the primary. The value is the node that it believes is
+    /// the primary.
     NotPrimary(Arc<str>),
-    /// It was executed, and nobody knows whether it will last.
+    /// The operation was executed, but it might not persist.
     Uncertain(String),
-    /// Whom this node follows, and where its log ends.
+    /// The node's view of the current primary, and the end of its log.
     At(Reign, LogPosition),
-    /// Yes or no.
+    /// A yes or no reply to a vote request or a down check.
     Agreed(bool),
 }
 

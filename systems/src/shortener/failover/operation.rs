@@ -1,4 +1,4 @@
-//! What a front asks of the primary. The engine executes it as one: no other operation comes in between.
+//! The operations that a frontend sends to the primary. The engine executes each operation atomically.
 
 use bytes::{Bytes, BytesMut};
 use serde::{Deserialize, Serialize};
@@ -18,11 +18,14 @@ pub(super) enum Operation {
     Redirects { code: String },
 }
 
-/// What it gave.
+/// The result of an [`Operation`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Outcome {
+    /// The result of a write.
     Answered(WriteResult),
+    /// The target of a followed link, or `None` if the link does not exist.
     Leads(Option<String>),
+    /// The number of times that a link was followed.
     Followed(u64),
 }
 
@@ -35,7 +38,8 @@ fn redirects_key(code: &str) -> String {
 }
 
 impl Operation {
-    /// Executes the operation; returns what it gave and the record of what it wrote, empty if it wrote nothing.
+    /// Executes the operation. Returns its outcome and the log record of its writes, which is empty if nothing was
+    /// written.
     pub(super) fn execute(&self, engine: &mut Engine) -> (Outcome, Vec<u8>) {
         let mut redis = RecordingEngine { engine, record: BytesMut::new() };
         let outcome = match self {
@@ -77,14 +81,14 @@ impl Operation {
     }
 }
 
-/// An engine, with the record of what is written meanwhile.
+/// A Redis engine that collects the log records of the writes that it executes.
 struct RecordingEngine<'e> {
     engine: &'e mut Engine,
     record: BytesMut,
 }
 
 impl RecordingEngine<'_> {
-    /// Runs one command; returns its reply as text, `None` for a null.
+    /// Runs one command and returns its reply as text, or `None` for a null reply.
     fn run(&mut self, args: &[&str]) -> Option<String> {
         let command: Vec<Bytes> = args.iter().map(|word| Bytes::copy_from_slice(word.as_bytes())).collect();
         let response = self.engine.execute(&mut Session::default(), &command);
@@ -98,7 +102,7 @@ impl RecordingEngine<'_> {
         }
     }
 
-    /// Creates a link that does not exist; returns the target of one that does.
+    /// Creates the link if it does not exist. Otherwise returns its current target.
     fn set_if_absent(&mut self, code: &str, url: &str) -> Option<String> {
         self.run(&["SET", &link_key(code), url, "NX", "GET"])
     }

@@ -1,4 +1,5 @@
-//! The primary: executes operations, sends its log to every replica as it grows, and counts who has it.
+//! The primary role. The primary executes operations, streams its log to every replica, and tracks their
+//! acknowledgments.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,14 +13,15 @@ use super::{LogSegment, PEER_TIMEOUT, Reign, Reply, Request};
 use crate::net::peers::Peers;
 use crate::node::spawn;
 
-/// How long a write waits for acknowledgements (`ACK_TIMEOUT`'s timeout).
+/// How long a write waits for acknowledgments (the timeout of `ACK_TIMEOUT`).
 const ACK_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// How long a primary waits before it tries again to reach a replica.
+/// The delay before the primary retries an unreachable replica.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 impl Server {
-    /// Executes an operation, if this node is the primary. No reply leaves, reads included, before what it saw is durable.
+    /// Executes an operation if this node is the primary. Every reply, even for a read, waits until the state that it
+    /// observed is durable.
     pub(super) async fn execute(&self, operation: &Operation) -> Reply {
         let (result, epoch, wrote) = {
             let mut state = self.state();
@@ -46,7 +48,7 @@ impl Server {
         }
     }
 
-    /// `ACK_TIMEOUT`: acknowledges when a majority has the log up to `end`.
+    /// Implements `ACK_TIMEOUT`: acknowledges the write once a majority has the log up to `end`.
     async fn wait_for_majority(&self, outcome: Outcome, end: LogPosition, epoch: u64) -> Reply {
         let acknowledged = async {
             loop {
@@ -64,14 +66,14 @@ impl Server {
         }
     }
 
-    /// How many nodes have the log up to `end`; `None` if the epoch is over.
+    /// Returns the number of nodes that have the log up to `end`, or `None` if the epoch has ended.
     fn count_acks(&self, end: LogPosition, epoch: u64) -> Option<usize> {
         let state = self.state();
         let acknowledged = state.replicas.values().filter(|replica| replica.offset >= end.offset).count();
         (state.persistent.reign.epoch == epoch).then_some(acknowledged + 1)
     }
 
-    /// Sends every replica the log as it grows, while this node is the primary.
+    /// Starts tasks that stream the log to every replica whenever this node is the primary.
     pub(super) fn replicate(&self, peers: &Peers<Request, Reply>) {
         for replica in self.peers.clone() {
             let (server, peers) = (self.clone(), peers.clone());
@@ -90,7 +92,8 @@ impl Server {
         }
     }
 
-    /// What a replica lacks; `None` if nothing, or if this node is not the primary.
+    /// Returns the entries that a replica is missing. Returns `None` if the replica is up to date or this node is not
+    /// the primary.
     fn segment_for(&self, replica: &Arc<str>) -> Option<LogSegment> {
         let state = self.state();
         let leadership = state.persistent.reign.clone();
@@ -102,12 +105,12 @@ impl Server {
                 let (onto, entries) = state.store.entries_after(*end);
                 Some(LogSegment { reign: leadership, onto, entries })
             }
-            // Nobody knows where its log ends: its reply will tell.
+            // The replica's log position is unknown. Send an empty probe, because the reply includes the position.
             None => Some(LogSegment { reign: leadership, onto: Some(durable_end), entries: Vec::new() }),
         }
     }
 
-    /// Returns whether the replica answered.
+    /// Sends log entries to a replica. Returns whether the replica replied and is in the same epoch.
     async fn send(&self, peers: &Peers<Request, Reply>, replica: &Arc<str>, segment: LogSegment) -> bool {
         let epoch = segment.reign.epoch;
         let Ok(Reply::At(peer_leadership, end)) =

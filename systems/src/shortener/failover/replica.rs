@@ -1,12 +1,12 @@
-//! The replica: takes what the primary of the highest epoch that it knows of sends, and drops its own log when it parted from
-//! that one.
+//! The replica role. A replica accepts entries from the primary of the highest epoch that it knows. It discards its own
+//! log if that log has diverged from the primary's log.
 
 use super::server::Server;
 use super::{LogSegment, Reply};
 use crate::node::disk::DiskError;
 
 impl Server {
-    /// Takes what the primary sends, and says where its log ends then.
+    /// Applies entries from the primary, and replies with the resulting log position.
     pub(super) async fn handle_replicate(&self, segment: LogSegment) -> Reply {
         self.observe_leadership(segment.reign.clone());
         let result = match self.merge(segment) {
@@ -31,7 +31,7 @@ impl Server {
                 state.matched_epoch = Some(epoch);
                 state.store.append(segment.entries)
             }
-            // A copy that was sent twice, or was overtaken, must not take back what came after it.
+            // Replace the log at most once per epoch. A duplicated or reordered full copy must not undo later entries.
             None if state.matched_epoch != Some(epoch) => {
                 tracing::info!(
                     "discards its log of {} commands and copies the log of {} ({} commands)",

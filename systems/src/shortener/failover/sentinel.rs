@@ -1,6 +1,6 @@
-//! A node's sentinel: it asks every node four times a second whether it is there, which also spreads who is primary. When the
-//! primary has been silent for a second and a majority of the sentinels says so too, a sentinel stands for election; the
-//! majority's choice promotes the replica with the longest log.
+//! A node's sentinel. It pings every node four times per second, which also propagates the identity of the primary. If
+//! the primary has been silent for one second and a majority of the sentinels agrees, a sentinel starts an election.
+//! The winner promotes the replica with the longest log.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -17,25 +17,25 @@ use super::{PEER_TIMEOUT, Reign, Reply, Request};
 use crate::net::peers::Peers;
 use crate::node::{Node, spawn};
 
-/// How often a node is asked whether it is there.
+/// The interval between pings to each node.
 const PING_INTERVAL: Duration = Duration::from_millis(250);
 
-/// How long a primary must be silent to be down for a sentinel (`down-after-milliseconds`).
+/// How long the primary must be silent before a sentinel considers it down (`down-after-milliseconds`).
 const DOWN_AFTER: Duration = Duration::from_secs(1);
 
-/// How long a sentinel that voted for another leaves the failover to that one (`failover-timeout`).
+/// How long a sentinel that voted for another sentinel waits before starting its own failover (`failover-timeout`).
 const FAILOVER_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A node's sentinel; clones are the same.
+/// A node's sentinel. Clones share the same state.
 #[derive(Clone)]
 pub(super) struct Sentinel {
     server: Server,
     peers: Peers<Request, Reply>,
     peer_ids: Vec<Arc<str>>,
     rng: ChaCha8Rng,
-    /// When each node last answered.
+    /// The time of each node's last reply.
     last_reply: Arc<Mutex<BTreeMap<Arc<str>, Instant>>>,
-    /// Until when it leaves the failover to whom it voted for.
+    /// The time until which this sentinel leaves the failover to the candidate that it voted for.
     defer_until: Arc<Mutex<Instant>>,
 }
 
@@ -47,7 +47,7 @@ impl Sentinel {
         Sentinel { server, peers, peer_ids: node.peers.clone(), rng: node.rng.clone(), last_reply, defer_until }
     }
 
-    /// Starts to watch.
+    /// Starts the background tasks that ping peers and monitor the primary.
     pub(super) fn monitor(&self) {
         for peer in self.peer_ids.clone() {
             let sentinel = self.clone();
@@ -61,7 +61,8 @@ impl Sentinel {
         let mut sentinel = self.clone();
         spawn(async move {
             loop {
-                // Sentinels that all stood for election at once would split the votes for ever.
+                // Randomize the delay. Sentinels that always started elections at the same time would split the vote
+                // forever.
                 let delay_intervals = sentinel.rng.random_range(1..=4);
                 sleep(PING_INTERVAL * delay_intervals).await;
                 sentinel.check_primary().await;
@@ -69,7 +70,7 @@ impl Sentinel {
         });
     }
 
-    /// Asks a node whether it is there; returns where its log ends.
+    /// Pings a node. Returns the end of its log, or `None` if it does not reply.
     async fn ping(&self, peer: &Arc<str>) -> Option<LogPosition> {
         let request = Request::Hello(self.server.leadership());
         let Ok(Reply::At(leadership, end)) = self.peers.request(peer, request, PEER_TIMEOUT).await else { return None };
@@ -78,14 +79,14 @@ impl Sentinel {
         Some(end)
     }
 
-    /// Whether the primary of this reign, the present one, is down for this sentinel.
+    /// Returns whether `leadership` is current and this sentinel considers its primary down.
     pub(super) fn considers_down(&self, leadership: &Reign) -> bool {
         let last_reply = self.last_reply.lock().expect("the mutex is not poisoned").get(&leadership.primary).copied();
         *leadership == self.server.leadership()
             && last_reply.is_some_and(|last_reply| last_reply.elapsed() > DOWN_AFTER)
     }
 
-    /// Votes for whoever asks first in an epoch.
+    /// Grants a vote to the first candidate that requests it in an epoch.
     pub(super) fn vote(&self, epoch: u64) -> bool {
         let is_granted = self.server.vote(epoch);
         if is_granted {
@@ -109,12 +110,12 @@ impl Sentinel {
         }
     }
 
-    /// All others but the one that is down, which would keep everybody waiting.
+    /// Returns all peers except the failed primary, because a request to it would only time out.
     fn peers_except(&self, failed_primary: Option<&Arc<str>>) -> impl Iterator<Item = &Arc<str>> {
         self.peer_ids.iter().filter(move |peer| Some(*peer) != failed_primary)
     }
 
-    /// Whether a majority agrees, this sentinel included, which does.
+    /// Sends a yes-or-no request to the peers and returns whether a majority agrees. This sentinel counts as a yes.
     async fn majority_agrees(&self, request: Request, failed_primary: Option<&Arc<str>>) -> bool {
         let calls =
             self.peers_except(failed_primary).map(|peer| self.peers.request(peer, request.clone(), PEER_TIMEOUT));
@@ -122,8 +123,8 @@ impl Sentinel {
         1 + join_all(calls).await.iter().filter(|reply| agreed(reply)).count() >= self.server.majority
     }
 
-    /// Stands for election, and promotes whoever has the longest log: not `failed_primary`, or, where two primaries
-    /// met, anybody.
+    /// Runs an election and, if this sentinel wins, promotes the node with the longest log. `failed_primary` is
+    /// excluded. It is `None` when resolving a conflict between two primaries, so that any node is eligible.
     async fn fail_over(&self, failed_primary: Option<&Arc<str>>) {
         let epoch = self.server.start_election();
         if !self.majority_agrees(Request::Vote(epoch), failed_primary).await {
@@ -136,13 +137,13 @@ impl Sentinel {
             return self.server.follow(leadership);
         }
         let reply = self.peers.request(&leadership.primary, Request::Promote(leadership.clone()), PEER_TIMEOUT).await;
-        // Without its answer nobody knows: if it was promoted, its own sentinel spreads that.
+        // Without a reply, the outcome is unknown. If the node was promoted, its own sentinel announces the new epoch.
         if matches!(reply, Ok(Reply::At(peer_leadership, _)) if peer_leadership == leadership) {
             self.server.follow(leadership);
         }
     }
 
-    /// Among the nodes that answer, the one with the highest offset; of several, the first by name.
+    /// Returns the responding node with the highest log offset. Ties go to the node whose name sorts first.
     async fn longest_log(&self, failed_primary: Option<&Arc<str>>) -> Option<Arc<str>> {
         let ends = join_all(self.peers_except(failed_primary).map(|peer| self.ping(peer))).await;
         let mut candidates: Vec<(&Arc<str>, LogPosition)> =

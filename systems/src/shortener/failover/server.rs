@@ -1,4 +1,5 @@
-//! A node's Redis, and whom it follows: what it does as a primary and as a replica stands in files of their own.
+//! A node's Redis server and its view of the current primary. The `primary` and `replica` modules implement the two
+//! roles.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -15,7 +16,7 @@ use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeError};
 
-/// A node's Redis; clones are the same.
+/// A node's Redis server. Clones share the same state.
 #[derive(Clone)]
 pub(super) struct Server {
     pub(super) node_id: Arc<str>,
@@ -24,7 +25,7 @@ pub(super) struct Server {
     pub(super) variant: Variant,
     monitor: InvariantMonitor,
     state: Arc<Mutex<State>>,
-    /// Something durable was added to the log, a replica acknowledged, or another reign began.
+    /// Notified when log entries become durable, a replica acknowledges entries, or a new epoch begins.
     pub(super) state_changed: Arc<Notify>,
 }
 
@@ -32,24 +33,25 @@ pub(super) struct State {
     pub(super) store: Store,
     pub(super) persistent: Memory,
     persistent_journal: Journal<Memory>,
-    /// Where each replica's log ends, as far as the primary knows.
+    /// The end of each replica's log, as last reported to the primary.
     pub(super) replicas: BTreeMap<Arc<str>, LogPosition>,
-    /// The epoch whose primary's log this one is known to be a beginning of.
+    /// The epoch in which this node's log is known to be a prefix of the primary's log.
     pub(super) matched_epoch: Option<u64>,
-    /// A primary of a higher epoch that this one, a primary too, does not give way to before their logs were compared.
+    /// A competing primary with a higher epoch. This node, also a primary, does not step down until their logs have
+    /// been compared.
     rival: Option<Reign>,
 }
 
-/// What a node must not forget.
+/// The state that a node must keep across restarts.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Memory {
     pub(super) reign: Reign,
-    /// The highest epoch in which it has voted.
+    /// The highest epoch in which the node has voted.
     voted: u64,
 }
 
 impl State {
-    /// Durable when it returns.
+    /// Durably saves the persistent state. A failure is only logged.
     fn persist(&self) {
         if let Err(error) = self.persistent_journal.rewrite([&self.persistent]) {
             tracing::error!("could not save {:?}, so it will be lost at the next restart: {error}", self.persistent);
@@ -58,7 +60,7 @@ impl State {
 }
 
 impl Server {
-    /// Loads what the node's disk holds; an empty disk is that of a node whose cluster has just begun.
+    /// Loads the node's state from disk. An empty disk means that the cluster has just started.
     pub(super) async fn load(node: &Node, variant: Variant) -> Result<Server, NodeError> {
         let (persistent_journal, saved_states) = Journal::open(&node.disk, "sentinel")?;
         let first_node = node.all_nodes().swap_remove(0);
@@ -88,22 +90,22 @@ impl Server {
         self.state.lock().expect("the mutex is not poisoned")
     }
 
-    /// Whom this node follows, itself if it is the primary.
+    /// Returns the current epoch and its primary, which may be this node.
     pub(super) fn leadership(&self) -> Reign {
         self.state().persistent.reign.clone()
     }
 
-    /// Where this node's log ends.
+    /// Returns the end of this node's log.
     pub(super) fn log_end(&self) -> LogPosition {
         self.state().store.end()
     }
 
-    /// Both, as a reply.
+    /// Returns a reply with the current primary and the end of this node's log.
     pub(super) fn status_reply(&self) -> Reply {
         Reply::At(self.leadership(), self.log_end())
     }
 
-    /// Makes the log durable as it is now; returns its end.
+    /// Syncs the current log to disk and returns the position up to which it is durable.
     pub(super) async fn sync_log(&self) -> Result<LogPosition, DiskError> {
         let (journal, end) = {
             let state = self.state();
@@ -129,9 +131,10 @@ impl Server {
     }
 }
 
-/// Reigns.
+/// Methods for epoch changes and elections.
 impl Server {
-    /// Hears of a reign: a higher epoch is followed, unless a primary contests it.
+    /// Handles a report of an epoch and its primary. This node follows a higher epoch unless it is a primary that
+    /// contests the epoch.
     pub(super) fn observe_leadership(&self, leadership: Reign) {
         let contested = {
             let mut state = self.state();
@@ -152,7 +155,7 @@ impl Server {
         }
     }
 
-    /// Follows a reign of a higher epoch than the present one.
+    /// Follows the given primary if its epoch is higher than the current epoch.
     pub(super) fn follow(&self, leadership: Reign) {
         {
             let mut state = self.state();
@@ -170,12 +173,13 @@ impl Server {
         self.state_changed.notify_waiters();
     }
 
-    /// Whether this node met a primary that it does not give way to.
+    /// Returns whether this node is contesting another primary.
     pub(super) fn has_rival(&self) -> bool {
         self.state().rival.is_some()
     }
 
-    /// Votes for whoever asks first in an epoch; durable when it returns.
+    /// Grants a vote to the first candidate that requests it in an epoch. The vote is saved to disk before this method
+    /// returns.
     pub(super) fn vote(&self, epoch: u64) -> bool {
         let mut state = self.state();
         let is_granted = epoch > state.persistent.voted;
@@ -186,7 +190,7 @@ impl Server {
         is_granted
     }
 
-    /// A new epoch, in which this node has voted for itself.
+    /// Picks a new epoch, votes for this node in it, and returns the epoch.
     pub(super) fn start_election(&self) -> u64 {
         let mut state = self.state();
         let rival_epoch = state.rival.as_ref().map_or(0, |rival| rival.epoch);

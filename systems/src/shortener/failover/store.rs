@@ -1,7 +1,7 @@
-//! A Redis with the log of its writes, on the node's disk and at hand for replicas.
+//! A Redis engine and its write log. The log is stored on disk, and is also kept in memory for replication.
 //!
-//! Each entry bears the epoch of the primary that wrote it. An epoch has one primary, and it sends out only what is on its
-//! disk, so that two logs with the same epoch at the same place agree up to there.
+//! Each entry carries the epoch of the primary that wrote it. An epoch has one primary, and that primary replicates
+//! only durable entries. Two logs with the same epoch at the same offset are therefore identical up to that offset.
 
 use bytes::BytesMut;
 use serde::{Deserialize, Serialize};
@@ -12,40 +12,40 @@ use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
 use crate::redis::{Engine, Session, take_request};
 
-/// What one operation wrote.
+/// A log entry, which holds the writes of one operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Entry {
     epoch: u64,
-    /// The commands, as in Redis's append-only file.
+    /// The commands, in the format of Redis's append-only file.
     record: String,
 }
 
-/// Where a log ends: how many entries it has, and the epoch of the last.
+/// The end of a log: the number of entries and the epoch of the last entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct LogPosition {
     pub(super) offset: usize,
     pub(super) epoch: u64,
 }
 
-/// A Redis and its log.
+/// A Redis engine and its write log.
 pub(super) struct Store {
     engine: Engine,
     log: Vec<Entry>,
     journal: Journal<Entry>,
-    /// How many entries are known to be on the disk.
+    /// The number of entries that are known to be on disk.
     durable_len: usize,
     states: StateLog,
 }
 
 impl Store {
-    /// Loads what the disk holds.
+    /// Loads the log from disk and replays it.
     pub(super) async fn load(disk: &Disk) -> Result<Store, JournalError> {
         let (journal, log) = Journal::open(disk, "replicated.aof")?;
         journal.sync().await?;
         Ok(Store { engine: replay(&log), durable_len: log.len(), log, journal, states: StateLog::default() })
     }
 
-    /// The same store, which says there what its keys hold.
+    /// Returns this store, configured to publish the values of its keys to `states`.
     pub(super) fn with_state_log(self, states: StateLog) -> Store {
         let store = Store { states, ..self };
         store.publish_all();
@@ -67,12 +67,13 @@ impl Store {
         LogPosition { offset, epoch: last.map_or(0, |entry| entry.epoch) }
     }
 
-    /// Whether a log that ends there is the beginning of this one.
+    /// Returns whether a log that ends at `end` is a prefix of this log.
     pub(super) fn has_prefix(&self, end: LogPosition) -> bool {
         end.offset <= self.log.len() && self.end_at(end.offset) == end
     }
 
-    /// Executes an operation as the primary of `epoch`; what it wrote is durable after [`Store::mark_durable`].
+    /// Executes an operation as the primary of `epoch`. Its writes count as durable only after [`Store::mark_durable`]
+    /// is called.
     pub(super) fn execute(&mut self, operation: &Operation, epoch: u64) -> Result<Outcome, DiskError> {
         let (outcome, record) = operation.execute(&mut self.engine);
         if !record.is_empty() {
@@ -82,7 +83,7 @@ impl Store {
         Ok(outcome)
     }
 
-    /// Appends what a primary executed.
+    /// Applies and appends entries from the primary.
     pub(super) fn append(&mut self, entries: Vec<Entry>) -> Result<(), DiskError> {
         for entry in entries {
             apply(&mut self.engine, &entry);
@@ -100,7 +101,7 @@ impl Store {
         result
     }
 
-    /// Puts a primary's whole log in the place of this one, durably.
+    /// Durably replaces this log with the primary's entire log.
     pub(super) fn replace(&mut self, entries: Vec<Entry>) -> Result<(), DiskError> {
         self.journal.rewrite(&entries)?;
         let old_engine = std::mem::replace(&mut self.engine, replay(&entries));
@@ -113,7 +114,8 @@ impl Store {
         Ok(())
     }
 
-    /// The durable entries after `end`; all of them if this log never was there.
+    /// Returns `end` and the durable entries after it. If `end` is not a position in this log, returns `None` and all
+    /// durable entries.
     pub(super) fn entries_after(&self, end: LogPosition) -> (Option<LogPosition>, Vec<Entry>) {
         if self.has_prefix(end) {
             (Some(end), self.log[end.offset.min(self.durable_len)..self.durable_len].to_vec())
@@ -122,17 +124,17 @@ impl Store {
         }
     }
 
-    /// The durable part's end.
+    /// Returns the end of the durable part of the log.
     pub(super) fn durable_end(&self) -> LogPosition {
         self.end_at(self.durable_len)
     }
 
-    /// What to sync so that everything up to now is durable.
+    /// Returns the journal. Syncing it makes all current entries durable.
     pub(super) fn journal(&self) -> Journal<Entry> {
         self.journal.clone()
     }
 
-    /// Everything up to `end` is on the disk.
+    /// Records that all entries up to `end` are on disk.
     pub(super) fn mark_durable(&mut self, end: LogPosition) {
         if self.has_prefix(end) {
             self.durable_len = self.durable_len.max(end.offset);

@@ -1,3 +1,5 @@
+//! Tests for the replicated log and for failover during a partition.
+
 use std::time::Duration;
 
 use futures::FutureExt;
@@ -19,7 +21,7 @@ fn load(disk: &SimulatedDisk) -> Store {
     Store::load(&disk.disk()).now_or_never().expect("the simulated disk completes immediately").unwrap()
 }
 
-/// Writes a link under each of these codes, and makes them durable.
+/// Writes a link under each code and syncs the log.
 fn write(store: &mut Store, epoch: u64, codes: &[&str]) {
     for code in codes {
         let operation = Operation::Claim { alias: (*code).to_owned(), url: "https://example.com".into() };
@@ -70,8 +72,9 @@ fn a_lagging_log_gets_the_suffix_and_a_diverged_log_gets_a_full_copy() {
     );
 }
 
-/// Three nodes with the primary, `n1`, cut off for almost five seconds. Three links are created at `n1` and one at `n2`, after the
-/// promotion. Whether each side acknowledged all of its own, and how many of each side's `n3` shows after the heal.
+/// Runs three nodes and partitions the primary, `n1`, for almost five seconds. Creates three links on `n1`, and one
+/// link on `n2` after the failover. For each side, returns whether it acknowledged all of its writes and how many of
+/// its links `n3` serves after the partition heals.
 fn run_split_brain(variant: Variant) -> ([bool; 2], [usize; 2]) {
     let mut cluster = Cluster::start(3, move |node| start(node, variant));
     let script = |net: Net| async move {

@@ -1,4 +1,4 @@
-//! The coordinator: sends a request to all replicas and awaits the replies of enough of them.
+//! The coordinator, which sends a request to all replicas and waits for a quorum of replies.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,13 +10,13 @@ use crate::net::peers::{Peers, request_all};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::{Node, spawn};
 
-/// How long a replica may take. A client waits a second for an answer, and a create needs two rounds.
+/// The timeout for a replica's reply. A client times out after one second, and a create needs two rounds.
 const REPLICA_TIMEOUT: Duration = Duration::from_millis(250);
 
-/// How often a node tries to hand off what it keeps for others.
+/// The interval between attempts to hand off hints.
 const HANDOFF_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Fewer replicas than needed replied in time.
+/// The error for a request that did not get enough replies in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{replied} of {needed} replicas replied")]
 pub(super) struct NoQuorumError {
@@ -24,7 +24,7 @@ pub(super) struct NoQuorumError {
     needed: usize,
 }
 
-/// A node as the one who asks the replicas, its own among them; clones are the same.
+/// Coordinates requests to all replicas, including this node's own replica. Clones share the same state.
 #[derive(Clone)]
 pub(super) struct Coordinator {
     node_id: Arc<str>,
@@ -36,7 +36,7 @@ pub(super) struct Coordinator {
 }
 
 impl Coordinator {
-    /// Asks through `peers`, and `replica` without any network.
+    /// Creates a coordinator that reaches remote replicas through `peers` and calls the local `replica` directly.
     pub(super) fn new(
         node: &Node,
         peers: Peers<Request, Reply>,
@@ -47,12 +47,13 @@ impl Coordinator {
         Coordinator { node_id, all_nodes: node.all_nodes(), peers, replica, hints, monitor }
     }
 
-    /// How many replicas there are.
+    /// Returns the number of replicas.
     pub(super) fn replica_count(&self) -> usize {
         self.all_nodes.len()
     }
 
-    /// Sends `request` to all replicas; returns the first `needed` replies. The others get the request all the same.
+    /// Sends `request` to all replicas and returns the first `needed` replies. The remaining replicas still receive the
+    /// request.
     pub(super) async fn gather(&self, request: &Request, needed: usize) -> Result<Vec<Reply>, NoQuorumError> {
         let mut reply_rx = request_all(&self.all_nodes, |owner| {
             let (coordinator, request) = (self.clone(), request.clone());
@@ -66,7 +67,8 @@ impl Coordinator {
         Ok(replies)
     }
 
-    /// The reply of a replica, or of this node in its place; `None` if there is none.
+    /// Sends a request to one replica. If the replica fails and hints are enabled, this node replies on its behalf.
+    /// Returns `None` if there is no reply.
     async fn call_replica(&self, owner: &Arc<str>, request: Request) -> Option<Reply> {
         let reply = if *owner == self.node_id {
             Some(self.replica.handle_request(request.clone()).await)
@@ -91,7 +93,7 @@ impl Coordinator {
         }
     }
 
-    /// From now on, whatever this node keeps for others is sent to them.
+    /// Starts background tasks that deliver this node's hints to their owners.
     pub(super) fn start_handoff(&self, policy: HandoffPolicy) {
         let Some(hints) = &self.hints else { return };
         for owner in self.all_nodes.iter().filter(|owner| **owner != self.node_id) {

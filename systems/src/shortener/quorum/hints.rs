@@ -1,7 +1,7 @@
-//! Hints: what a node keeps, durably, for replicas that it can't reach, until it can hand it off.
+//! Hinted handoff. A node durably stores the writes for unreachable replicas as hints until it can deliver them.
 //!
-//! Source: `DeCandia` et al. 2007 (Dynamo), section 4.6. The one who coordinates stands in, as in Cassandra's hinted hand-off,
-//! and its hint counts as an acknowledgement: that is what makes the quorum sloppy.
+//! Source: `DeCandia` et al. 2007 (Dynamo), section 4.6. As in Cassandra, the coordinator stores the hint. The hint
+//! counts as an acknowledgment, which makes the quorum sloppy.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -15,7 +15,7 @@ use crate::node::Node;
 use crate::node::fail_stop::FailStop;
 use crate::node::journal::{Journal, JournalError};
 
-/// What happens to a hint.
+/// A journal record for storing or delivering a hint.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Event {
     Kept { owner: Arc<str>, record: Record },
@@ -28,7 +28,7 @@ impl Event {
     }
 }
 
-/// The hints of one node; clones are the same.
+/// A node's hints. Clones share the same state.
 #[derive(Clone)]
 pub(super) struct Hints {
     journal: Journal<Event>,
@@ -36,12 +36,13 @@ pub(super) struct Hints {
     fail_stop: FailStop,
 }
 
-/// By owner and code: the highest version that is kept.
+/// The highest hinted version for each owner and link code.
 type HintMap = BTreeMap<(Arc<str>, String), Versioned>;
 
 impl Hints {
-    /// Reads what the node kept in its former incarnations. What it holds itself is kept for everybody once more: a crash may
-    /// have cut short the hand-out of any of it, and nobody else might ever be told.
+    /// Loads the hints from earlier incarnations. Also creates a hint for every peer from each record in the local
+    /// replica. A crash may have interrupted the replication of any record, and the peers might otherwise never receive
+    /// it.
     pub(super) fn open(node: &Node, replica: &Replica, fail_stop: FailStop) -> Result<Hints, JournalError> {
         let (journal, events) = Journal::open(&node.disk, "hints")?;
         let mut pending = HintMap::new();
@@ -51,7 +52,7 @@ impl Hints {
                 Event::HandedOff { owner, record } => remove_hint(&mut pending, &owner, &record),
             }
         }
-        // What a former incarnation left in the page cache is made durable before anybody is shown it.
+        // An earlier incarnation may have left hints in the page cache. Make them durable before serving them.
         let events: Vec<Event> =
             pending.iter().map(|((owner, code), value)| Event::hint_stored(owner, code, value)).collect();
         journal.rewrite(&events)?;
@@ -63,7 +64,7 @@ impl Hints {
         Ok(Hints { journal, pending: Arc::new(Mutex::new(pending)), fail_stop })
     }
 
-    /// Replies in the place of `owner`; `None` if the disk refuses.
+    /// Handles a request on behalf of the unreachable replica `owner`. Returns `None` if the journal append fails.
     pub(super) async fn reply_on_behalf_of(&self, owner: &Arc<str>, request: Request) -> Option<Reply> {
         match request {
             Request::Query(code) => Some(Reply::Held(self.pending().get(&(owner.clone(), code)).cloned())),
@@ -81,7 +82,7 @@ impl Hints {
         }
     }
 
-    /// All that is kept for `owner`.
+    /// Returns all pending hints for `owner`.
     pub(super) fn pending_for(&self, owner: &Arc<str>) -> Vec<Record> {
         let pending = self.pending();
         let owner_hints =
@@ -89,7 +90,8 @@ impl Hints {
         owner_hints.map(|((_, code), value)| Record { code: code.clone(), held: value.clone() }).collect()
     }
 
-    /// `owner` has these. Nothing is lost if that is forgotten: it would only be handed off again.
+    /// Removes hints that were delivered to `owner`. The removal does not need to be durable, because losing it only
+    /// causes a repeated handoff.
     pub(super) fn mark_delivered(&self, owner: &Arc<str>, records: Vec<Record>) {
         let mut pending = self.pending();
         for record in records {
@@ -112,7 +114,7 @@ fn insert_hint(pending: &mut HintMap, owner: Arc<str>, record: Record) {
     }
 }
 
-/// Forgets a hint, unless a newer version was kept in the meantime.
+/// Removes a hint, unless a newer version has been stored in the meantime.
 fn remove_hint(pending: &mut HintMap, owner: &Arc<str>, record: &Record) {
     let key = (owner.clone(), record.code.clone());
     if pending.get(&key).is_some_and(|existing| existing.version <= record.held.version) {

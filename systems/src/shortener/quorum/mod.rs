@@ -1,22 +1,24 @@
-//! `quorum`: every link is a register that all nodes replicate, and any majority can serve.
+//! The `quorum` system. Each link is a register that is replicated on all nodes, and any majority can serve it.
 //!
-//! Two majorities share a node, so a read that asks a majority meets the last write that reached one. Source: Attiya,
-//! Bar-Noy and Dolev, "Sharing memory robustly in message-passing systems" (1995); with several writers, Lynch and
+//! Any two majorities overlap, so a read from a majority sees the latest write that reached a majority. Source: Attiya,
+//! Bar-Noy and Dolev, "Sharing memory robustly in message-passing systems" (1995). For multiple writers, see Lynch and
 //! Shvartsman, "Robust emulation of shared memory using dynamic quorum-acknowledged broadcasts" (1997).
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | `version` | a value with its version, and who makes versions |
-//! | `replica` | what one node holds of every link, durably |
-//! | `coordinator` | asks all replicas and awaits enough of them |
-//! | `register` | the algorithm: read and write in two phases each |
-//! | `hints` | for the sloppy variant: what a node keeps for others that it can't reach |
-//! | [`weakened`] | variants that leave a rule out |
+//! | `version` | Versioned values and version generation |
+//! | `replica` | A node's durable copy of every link |
+//! | `coordinator` | Sends a request to all replicas and waits for a quorum |
+//! | `register` | The algorithm, in which reads and writes each have two phases |
+//! | `hints` | Hinted handoff for the sloppy variants |
+//! | [`weakened`] | Buggy variants |
 //!
-//! A register has no consensus: nobody can claim, compare or delete here. A create is offered, because creates of one code
-//! carry the same url and have the lowest version that a link can have: repeated and overtaken ones change nothing. Two
-//! *different* urls with one code are refused one after the other; created at the same moment both may be acknowledged,
-//! and one of them wins. Redirects are not counted: an increment needs more than a register.
+//! A register cannot provide consensus, so aliases, compare-and-set and deletion are not supported. Redirects are not
+//! counted, because an increment also needs more than a register.
+//!
+//! Creating a link is supported. Creates for the same code carry the same URL and the lowest possible version, so
+//! repeated or delayed creates change nothing. If two *different* URLs have the same code, a later create is rejected.
+//! Concurrent creates may both be acknowledged, and one of them wins.
 
 mod coordinator;
 mod hints;
@@ -46,7 +48,7 @@ use register::Register;
 use replica::{Record, Replica};
 use version::{VersionGenerator, VersionSource, Versioned};
 
-/// The system: linearizable, for links that are read and blindly re-targeted.
+/// The quorum-based link shortener. It is linearizable for reads and unconditional retargets.
 pub const QUORUM: System = System {
     name: "quorum",
     about: "link shortener with a replica on every node and majority quorums for reads and writes (ABD)",
@@ -67,33 +69,33 @@ pub const QUORUM: System = System {
     start: |node| start(node, ABD),
 };
 
-/// What sets one variant apart from another.
+/// The settings that distinguish the variants.
 #[derive(Clone, Copy, Debug)]
 struct Variant {
-    /// How many of n replicas a read, or the first phase of a write, awaits.
+    /// Maps the replica count to the quorum size for a read or for the first phase of a write.
     read_quorum: fn(usize) -> usize,
-    /// How many of n replicas a write awaits.
+    /// Maps the replica count to the quorum size for a write.
     write_quorum: fn(usize) -> usize,
-    /// Whether a read makes sure that the next one sees no less.
+    /// Whether a read writes its value back, so that later reads cannot return an older value.
     write_back: bool,
-    /// Where versions come from.
+    /// The source of version numbers.
     version_source: VersionSource,
-    /// Whether a replica has on its disk what it says that it stored.
+    /// Whether a replica syncs a write to disk before acknowledging it.
     sync_before_ack: bool,
-    /// Whether a node stands in for replicas that it can't reach, and how it hands over what it kept for them.
+    /// The handoff policy for hints, or `None` if hinted handoff is disabled.
     hinted_handoff: Option<HandoffPolicy>,
 }
 
-/// How a node hands over what it kept for another.
+/// How a node delivers hints to their owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum HandoffPolicy {
-    /// It tries until the other has it.
+    /// Retries until the owner has stored the hint.
     UntilStored,
-    /// It tries once.
+    /// Tries once and then drops the hint.
     Once,
 }
 
-/// The algorithm as published.
+/// The ABD algorithm as published.
 const ABD: Variant = Variant {
     read_quorum: majority,
     write_quorum: majority,
@@ -103,23 +105,23 @@ const ABD: Variant = Variant {
     hinted_handoff: None,
 };
 
-/// What a replica is asked.
+/// A request to a replica.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Request {
-    /// What do you hold of this link?
+    /// Requests the replica's value for this link.
     Query(String),
-    /// Hold these, unless you hold newer ones.
+    /// Stores these records, unless the replica has newer versions.
     Store(Vec<Record>),
 }
 
-/// What a replica replies.
+/// A replica's reply.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Reply {
-    /// What it holds.
+    /// The replica's value for the link, if it has one.
     Held(Option<Versioned>),
-    /// Each link is held in that version or a newer one, durably.
+    /// The replica has durably stored each link at the requested version or a newer version.
     Stored,
-    /// Its disk refused.
+    /// The replica's disk write failed.
     Failed,
 }
 
@@ -163,7 +165,7 @@ impl Links for Register {
         Ok(value.map(|value| value.url.into()))
     }
 
-    /// Nothing is counted here.
+    /// This system does not count redirects, so a lookup is the same as following the link.
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         self.follow(code).await
     }
@@ -174,12 +176,14 @@ impl Links for Register {
     }
 }
 
-/// A quorum that was refused before anything new was stored. What a read writes back was written by somebody else.
+/// Converts a quorum failure that occurred before any new value was stored. A read's write-back does not count as an
+/// effect, because it only repeats another client's write.
 fn no_effect(error: NoQuorumError) -> Unavailable {
     Unavailable::NoEffect(error.to_string())
 }
 
-/// A value that reached some replicas, or may reach them yet: whoever meets it will write it back.
+/// Converts a quorum failure during a write. The value may have reached some replicas or may still reach them, and any
+/// read that sees it will write it back.
 fn may_take_effect(error: NoQuorumError) -> Unavailable {
     Unavailable::MayTakeEffect(error.to_string())
 }

@@ -1,22 +1,22 @@
-//! The register: ABD's two phases, for reads and for writes.
+//! The ABD register, in which reads and writes each have two phases.
 
 use super::coordinator::{Coordinator, NoQuorumError};
 use super::replica::Record;
 use super::version::{Version, VersionGenerator, Versioned};
 use super::{Reply, Request, Variant};
 
-/// The registers of all links, as one node serves them.
+/// Serves the registers of all links on one node.
 pub(super) struct Register {
     coordinator: Coordinator,
     writer: VersionGenerator,
     variant: Variant,
 }
 
-/// What the replicas hold of a link.
+/// The result of querying a read quorum for a link.
 pub(super) struct QueryResult {
-    /// The highest version.
+    /// The value with the highest version.
     pub(super) highest: Option<Versioned>,
-    /// How many of those that were asked hold it.
+    /// The number of responding replicas that have the highest version.
     holder_count: usize,
 }
 
@@ -25,7 +25,7 @@ impl Register {
         Register { coordinator, writer, variant }
     }
 
-    /// The first phase of both: the highest version that a read quorum holds.
+    /// Runs the first phase of a read or write, which finds the highest version in a read quorum.
     pub(super) async fn query(&self, code: &str) -> Result<QueryResult, NoQuorumError> {
         let quorum_size = (self.variant.read_quorum)(self.coordinator.replica_count());
         let replies = self.coordinator.gather(&Request::Query(code.to_owned()), quorum_size).await?;
@@ -35,17 +35,18 @@ impl Register {
         Ok(QueryResult { highest, holder_count: holders })
     }
 
-    /// The second phase of both: a write quorum holds this version or a newer one.
+    /// Runs the second phase of a read or write, which ensures that a write quorum has this version or a newer version.
     async fn store(&self, code: &str, value: Versioned) -> Result<(), NoQuorumError> {
         let quorum_size = (self.variant.write_quorum)(self.coordinator.replica_count());
         let record = Record { code: code.to_owned(), held: value };
         self.coordinator.gather(&Request::Store(vec![record]), quorum_size).await.map(|_stored| ())
     }
 
-    /// Queries, writes the highest back so that no later read sees less, then answers it.
+    /// Reads a link. Queries a quorum and writes the highest version back, so that no later read returns an older
+    /// version.
     ///
-    /// Nothing is written back if as many replicas as a write awaits have shown that they hold it: what a replica shows is
-    /// durable, so the write-back could only repeat what they said.
+    /// The write-back is skipped if a write quorum has already reported that version. Replicas report only durable
+    /// values, so the write-back would be redundant.
     pub(super) async fn read(&self, code: &str) -> Result<Option<Versioned>, NoQuorumError> {
         let QueryResult { highest, holder_count: holders } = self.query(code).await?;
         // Deliberate bug in `quorum-no-write-back`.
@@ -58,7 +59,7 @@ impl Register {
         Ok(highest)
     }
 
-    /// Stores a new version, by one who has just seen `latest_version`.
+    /// Stores `url` under a new version. `latest_version` is the highest version that the caller just read.
     pub(super) async fn write(
         &self,
         code: &str,

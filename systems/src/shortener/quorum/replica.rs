@@ -1,7 +1,7 @@
-//! A replica: the highest version of every link that this node was ever asked to store.
+//! A replica, which stores the highest version of each link that this node has received.
 //!
-//! Journal first, then sync, then memory: what a replica shows is durable. Otherwise a read could answer what one replica
-//! showed and a power loss took back.
+//! A write is appended to the journal and synced before it is applied in memory, so a replica serves only durable
+//! values. Otherwise a read could return a value that a power loss later erases.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -15,17 +15,17 @@ use crate::node::fail_stop::FailStop;
 use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
 
-/// What others rely on that a replica has, as the monitor names it.
+/// The invariant monitor's label for the link versions that other nodes rely on a replica to keep.
 pub(super) const LINK_VERSION_LABEL: &str = "version of link";
 
-/// A link as a replica stores it.
+/// A link's code and versioned value, as stored by a replica.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
     pub(super) code: String,
     pub(super) held: Versioned,
 }
 
-/// The replica of one node; clones are the same.
+/// A node's replica. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Replica {
     journal: Journal<Record>,
@@ -38,8 +38,8 @@ pub(super) struct Replica {
 type LinkMap = BTreeMap<String, Versioned>;
 
 impl Replica {
-    /// Reads what the node stored in its former incarnations. What those left in the page cache is made durable with the rest,
-    /// one record a link, before anybody is shown it.
+    /// Loads the records from earlier incarnations. Rewrites the journal with one record per link, so that data left in
+    /// the page cache is durable before it is served.
     pub(super) fn open(disk: &Disk, sync_before_ack: bool, fail_stop: FailStop) -> Result<Replica, JournalError> {
         let (journal, records) = Journal::open(disk, "links")?;
         let mut links = LinkMap::new();
@@ -52,7 +52,7 @@ impl Replica {
         Ok(replica)
     }
 
-    /// The same replica, which says there what it holds.
+    /// Returns this replica, configured to publish its contents to `states`.
     pub(super) fn with_state_log(self, states: StateLog) -> Replica {
         for (code, value) in self.held().iter() {
             states.record_versioned_value(code, value.to_string(), Some(value.version.time));
@@ -60,7 +60,7 @@ impl Replica {
         Replica { states, ..self }
     }
 
-    /// Replies to a request, a peer's or this node's own.
+    /// Handles a request from a peer or from this node.
     pub(super) async fn handle_request(&self, request: Request) -> Reply {
         match request {
             Request::Query(code) => Reply::Held(self.held().get(&code).cloned()),
@@ -74,17 +74,17 @@ impl Replica {
         }
     }
 
-    /// The time of the version of a link that it holds.
+    /// Returns the time component of the link's stored version.
     pub(super) fn version_time(&self, code: &str) -> Option<u64> {
         self.held().get(code).map(|value| value.version.time)
     }
 
-    /// All links.
+    /// Returns the records of all links.
     pub(super) fn records(&self) -> Vec<Record> {
         self.held().iter().map(|(code, value)| Record { code: code.clone(), held: value.clone() }).collect()
     }
 
-    /// Stores what is newer than what is held.
+    /// Stores the records that are newer than the stored versions.
     async fn store(&self, mut records: Vec<Record>) -> Result<(), DiskError> {
         records.retain(|record| is_newer(&self.held(), record));
         if records.is_empty() {
@@ -114,7 +114,7 @@ fn is_newer(links: &LinkMap, record: &Record) -> bool {
     links.get(&record.code).is_none_or(|stored| stored.version < record.held.version)
 }
 
-/// The highest version stays, in whatever order they come: that is all that a replica decides.
+/// Keeps the highest version regardless of arrival order. This is a replica's only conflict rule.
 fn insert_if_newer(links: &mut LinkMap, record: Record) {
     if is_newer(links, &record) {
         links.insert(record.code, record.held);

@@ -1,3 +1,5 @@
+//! Tests for the quorum replica and for clusters of the quorum variants.
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -26,7 +28,7 @@ fn open(disk: &SimulatedDisk) -> Replica {
     Replica::open(&disk.disk(), true, FailStop::new()).unwrap()
 }
 
-/// What it replies; nothing if its disk has failed.
+/// Stores a record and returns the reply, or `None` if the replica stopped because its disk failed.
 fn store(replica: &Replica, record: Record) -> Option<Reply> {
     replica.handle_request(Request::Store(vec![record])).now_or_never()
 }
@@ -76,7 +78,8 @@ fn syncs_page_cache_leftovers_before_serving_them() {
     assert_eq!(stored_url(&open(&disk)).as_deref(), Some("one"));
 }
 
-/// Three nodes, the wall clock of `n1` a minute behind; re-targets at `n2`, then at `n1`; what `n3` shows then.
+/// Runs three nodes with the clock of `n1` one minute behind. Retargets a link on `n2` and then on `n1`, and returns
+/// the target that `n3` serves.
 fn last_of_two_updates(variant: Variant) -> Option<String> {
     let mut cluster = Cluster::start(3, move |node| {
         if node.id.as_ref() == "n1" && node.clock.ahead_ms() == 0 {
@@ -149,8 +152,9 @@ fn an_isolated_node_accepts_writes_only_with_hinted_handoff() {
     );
 }
 
-/// Of five nodes, `n1` re-targets a link and is cut off from all but `n2` at some moment of that; after the heal it is read at
-/// `n1`, then at `n3` while `n1` and `n2` stand still. What the two reads showed.
+/// Runs five nodes. `n1` retargets a link and is partitioned from all nodes except `n2` at `partition_ms`. After the
+/// partition heals, the link is read on `n1`, and then on `n3` while `n1` and `n2` are paused. Returns the results of
+/// both reads.
 fn reads_after_interrupted_write(variant: Variant, partition_ms: u64) -> [Option<String>; 2] {
     let mut cluster = Cluster::start(5, move |node| start(node, variant));
     let client_script = |net: Net| async move {
@@ -160,7 +164,7 @@ fn reads_after_interrupted_write(variant: Variant, partition_ms: u64) -> [Option
         let start_time = tokio::time::Instant::now();
         assert_eq!(links.create(&n1, URL).await, Ok(WriteResult::Done));
         tokio::time::sleep_until(start_time + Duration::from_millis(500)).await;
-        // Whether it is acknowledged depends on the moment.
+        // Whether the write is acknowledged depends on when the partition starts.
         let write_result = links.retarget(&n1, &code(URL), "https://new.org").await;
         tokio::time::sleep_until(start_time + Duration::from_secs(2)).await;
         let first = links.follow(&n1, &code(URL)).await.unwrap();

@@ -1,4 +1,4 @@
-//! Versions: a total order of all writes to a link, in which no two are equal.
+//! Versions, which put all writes to a link in a strict total order.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,16 +10,17 @@ use crate::node::Node;
 use crate::node::clock::Clock;
 use crate::node::journal::JournalError;
 
-/// The version of a write. The order of the fields is the order of versions.
+/// The version of a write. Versions are compared field by field, in declaration order.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Version {
-    /// One more than the highest that the writer saw, or what its wall clock showed.
+    /// One more than the highest time that the writer saw, or the writer's wall-clock time.
     pub(super) time: u64,
-    /// The node that wrote it: two nodes may see the same.
+    /// The node that made the write. This breaks ties between nodes that saw the same version.
     pub(super) writer: Arc<str>,
-    /// Which incarnation of that node: what it saw before a crash it has forgotten.
+    /// The writer's incarnation number. This breaks ties across a crash, in which the node forgets the versions that it
+    /// saw.
     pub(super) incarnation: u64,
-    /// Which write of that incarnation: one node writes for several clients at once.
+    /// The write's sequence number within the incarnation. This breaks ties between concurrent writes on one node.
     pub(super) sequence: u64,
 }
 
@@ -30,25 +31,25 @@ pub(super) struct Versioned {
     pub(super) url: String,
 }
 
-/// As a reader of the run sees it: `https://a (version 7 of n2)`.
+/// Formats the value for run reports, as in `https://a (version 7 of n2)`.
 impl fmt::Display for Versioned {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} (version {} of {})", self.url, self.version.time, self.version.writer)
     }
 }
 
-/// Where the time of a version comes from.
+/// The source of a version's time component.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum VersionSource {
-    /// A counter that follows what was seen, as Lamport's clocks do.
+    /// A Lamport-style counter that is one more than the highest version seen.
     Counter,
-    /// The wall clock, which nobody promises to be right.
+    /// The wall clock, which is not guaranteed to be accurate.
     WallClock,
-    /// The counter alone: whoever saw the same makes the same version.
+    /// The counter without any tiebreaker, so writers that saw the same version generate equal versions.
     CounterOnly,
 }
 
-/// Makes the versions of one incarnation of a node; clones share the sequence.
+/// Generates the versions for one incarnation of a node. Clones share the sequence counter.
 #[derive(Clone, Debug)]
 pub(super) struct VersionGenerator {
     id: Arc<str>,
@@ -59,7 +60,8 @@ pub(super) struct VersionGenerator {
 }
 
 impl VersionGenerator {
-    /// Begins an incarnation of `node`. Its number is durable before the first version carries it: no version is ever used twice.
+    /// Starts a new incarnation of `node`. The incarnation number is made durable before any version uses it, so
+    /// versions are never reused.
     pub(super) async fn begin_incarnation(
         node: &Node,
         source: VersionSource,
@@ -69,7 +71,7 @@ impl VersionGenerator {
         Ok(VersionGenerator { id, incarnation, sequence: Arc::default(), source, clock })
     }
 
-    /// The version of a new write, by one who saw `latest_version`.
+    /// Returns the version for a new write. `latest_version` is the highest version that the writer has read.
     pub(super) fn next(&self, latest_version: Option<&Version>) -> Version {
         let time = match self.source {
             VersionSource::Counter | VersionSource::CounterOnly => {
@@ -95,7 +97,7 @@ mod tests {
     use crate::node::disk::SimulatedDisk;
     use crate::test_cluster::standalone_node;
 
-    /// The writer of a new incarnation of a node on this disk.
+    /// Returns the version generator for a new incarnation of a node on this disk.
     fn start_incarnation(name: &str, disk: &SimulatedDisk) -> VersionGenerator {
         VersionGenerator::begin_incarnation(&standalone_node(name, disk), VersionSource::Counter)
             .now_or_never()
@@ -116,7 +118,7 @@ mod tests {
                 writer.next(Some(&observed_version)),
                 writer.clone().next(Some(&observed_version)),
             ]);
-            // What a power loss takes back must not have been used yet.
+            // A power loss must not roll back an incarnation number that has been used.
             n1_disk.lose_unsynced();
             n2_disk.lose_unsynced();
         }

@@ -1,4 +1,5 @@
-//! Weakened variants: each leaves one rule of the algorithm out, and claims what it can't hold any more.
+//! Buggy variants of `quorum`. Each variant breaks one rule of the algorithm but still claims a guarantee that it no
+//! longer provides.
 
 use super::version::VersionSource;
 use super::{ABD, HandoffPolicy, QUORUM, Variant, start};
@@ -6,12 +7,12 @@ use crate::node::majority;
 use crate::system::description::{Failure, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, System, minimum_without};
 
-/// [`MINIMUM`], for whoever trusts its clock.
+/// The [`MINIMUM`] nemeses without clock skew, for systems that rely on accurate clocks.
 const MINIMUM_WITHOUT_SKEW: &[&str] = &minimum_without("skew");
 
 const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: true }];
 
-/// Weakened: a read that met a write under way answers it, and the next read may still miss it.
+/// A buggy variant in which a read can return an in-progress write that the next read misses.
 pub const QUORUM_NO_WRITE_BACK: System = System {
     name: "quorum-no-write-back",
     about: "`quorum` without read repair",
@@ -39,7 +40,7 @@ pub const QUORUM_NO_WRITE_BACK: System = System {
     ..QUORUM
 };
 
-/// Weakened: the replicas that a read asks need not have seen the last write.
+/// A buggy variant in which a read quorum does not have to include the latest write.
 pub const QUORUM_WEAK: System = System {
     name: "quorum-weak",
     about: "`quorum`, but reads and writes wait for only one replica (R + W ≤ N)",
@@ -67,7 +68,7 @@ pub const QUORUM_WEAK: System = System {
     ..QUORUM
 };
 
-/// Weakened when clocks are wrong: the last writer by the wall clock wins, whoever it was.
+/// A last-write-wins variant that orders writes by wall-clock time. It loses writes under clock skew.
 pub const QUORUM_LWW: System = System {
     name: "quorum-lww",
     about: "`quorum` with last-write-wins: versions are wall-clock timestamps",
@@ -100,7 +101,8 @@ const CLOCK_SKEW_FAILURE: Failure = Failure {
            extra round trip.",
 };
 
-/// Always writable: nodes stand in for others that they can't reach. Weakened as soon as anybody does.
+/// An always-writable variant in which nodes store hints for unreachable replicas. It loses linearizability as soon as
+/// a hint is used.
 pub const QUORUM_SLOPPY: System = System {
     name: "quorum-sloppy",
     about: "`quorum` with sloppy quorums and hinted handoff",
@@ -129,7 +131,7 @@ const SLOPPY_QUORUM_FAILURE: Failure = Failure {
     cost: "The minority side of a partition is unavailable.",
 };
 
-/// Both: what Riak did when `allow_mult` was off.
+/// A variant that combines sloppy quorums with last-write-wins, like Riak with `allow_mult` disabled.
 pub const QUORUM_SLOPPY_LWW: System = System {
     name: "quorum-sloppy-lww",
     about: "`quorum-sloppy` with last-write-wins: versions are wall-clock timestamps",
@@ -157,7 +159,7 @@ const SLOPPY_CLAIMS: &[Claim] = &[
     Claim { level: Level::Eventual, under: MINIMUM, weakened: false },
 ];
 
-/// A clock that was set back makes a node's later write the older one.
+/// The claims of `quorum-sloppy-lww`. If a clock jumps backward, a node's later write gets the older version.
 const SLOPPY_LWW_CLAIMS: &[Claim] = &[
     Claim { level: Level::Linearizable, under: &["none"], weakened: false },
     Claim { level: Level::Linearizable, under: &["partition"], weakened: true },
@@ -165,7 +167,7 @@ const SLOPPY_LWW_CLAIMS: &[Claim] = &[
     Claim { level: Level::Eventual, under: MINIMUM, weakened: true },
 ];
 
-/// Weakened: a write quorum that need not meet a read quorum.
+/// A buggy variant in which write quorums do not always overlap read quorums.
 pub const QUORUM_OFF_BY_ONE: System = System {
     name: "quorum-off-by-one",
     about: "`quorum`, but the write quorum is one replica too small (R + W = N)",
@@ -192,7 +194,7 @@ pub const QUORUM_OFF_BY_ONE: System = System {
     ..QUORUM
 };
 
-/// Weakened: replicas acknowledge what only their memories hold.
+/// A buggy variant in which replicas acknowledge writes that are only in memory.
 pub const QUORUM_NO_FSYNC: System = System {
     name: "quorum-no-fsync",
     about: "`quorum`, but replicas acknowledge a write before syncing it to disk",
@@ -217,7 +219,7 @@ pub const QUORUM_NO_FSYNC: System = System {
     ..QUORUM
 };
 
-/// Weakened: two writers can make the same version, and whichever comes first stays.
+/// A buggy variant in which two writers can generate the same version. Each replica keeps the write that arrives first.
 pub const QUORUM_TIED: System = System {
     name: "quorum-tied",
     about: "`quorum` without a tiebreaker, so concurrent writes can get the same version",
@@ -243,7 +245,7 @@ pub const QUORUM_TIED: System = System {
     ..QUORUM
 };
 
-/// Weakened: what is kept for a node that is away is thrown away when it can't be handed off at once.
+/// A buggy variant that drops a hint if the first handoff attempt fails.
 pub const QUORUM_SLOPPY_FORGETFUL: System = System {
     name: "quorum-sloppy-forgetful",
     about: "`quorum-sloppy`, but a hint is dropped if the first handoff fails",

@@ -1,4 +1,4 @@
-//! Weakened variants of `redis`: each leaves one rule out, and claims what it can't hold any more.
+//! Buggy variants of `redis`. Each variant breaks one rule but still claims linearizability.
 
 use super::{CORRECT_RULES, REDIS, Rules, start};
 use crate::system::description::{
@@ -6,7 +6,7 @@ use crate::system::description::{
 };
 use crate::system::{Claim, Fsync, Level, MINIMUM, System};
 
-/// Weakened: replies leave up to a second before what they saw is durable.
+/// A buggy variant in which Redis replies up to one second before the data is durable.
 pub const REDIS_EVERYSEC: System = System {
     name: "redis-everysec",
     about: "`redis` with appendfsync everysec",
@@ -32,7 +32,8 @@ pub const REDIS_EVERYSEC: System = System {
     ..REDIS
 };
 
-/// Weakened: what a power loss tore is not cut off as a whole. So is Redis itself.
+/// A buggy variant in which recovery from a power loss truncates only part of a torn transaction. Redis itself has this
+/// bug.
 pub const REDIS_TORN_MULTI: System = System {
     name: "redis-torn-multi",
     about: "`redis` with the recovery bug of Redis 7.0: a torn transaction stays open in the append-only file",
@@ -63,7 +64,7 @@ pub const REDIS_TORN_MULTI: System = System {
     ..REDIS
 };
 
-/// Weakened: a node remembers every target that it has once read.
+/// A buggy variant in which a node caches every target that it reads and never invalidates it.
 pub const STALE_CACHE: System = System {
     name: "redis-stale-cache",
     about: "`redis`, but nodes serve reads from a cache that is never invalidated",
@@ -89,7 +90,7 @@ pub const STALE_CACHE: System = System {
     ..REDIS
 };
 
-/// Weakened: what may have been executed is sent again.
+/// A buggy variant that retries commands that may already have been executed.
 pub const REDIS_RESEND: System = System {
     name: "redis-resend",
     about: "`redis`, but a node retries a command when Redis does not respond",
@@ -114,7 +115,7 @@ pub const REDIS_RESEND: System = System {
     ..REDIS
 };
 
-/// Weakened: two compare-and-sets can both find the old target, and both succeed.
+/// A buggy variant in which two concurrent compare-and-sets can both read the old target and both succeed.
 pub const REDIS_CAS_RACE: System = System {
     name: "redis-cas-race",
     about: "`redis`, but compare-and-set is a separate read and write without WATCH",

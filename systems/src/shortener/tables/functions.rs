@@ -1,5 +1,5 @@
-//! The functions that the link shortener runs in transactions, one for each command. They may be evaluated more than once, and change
-//! nothing but through [`Activity::write`] (Mnesia User's Guide, "Locking").
+//! The transaction functions of the link shortener, one for each command. A function may be evaluated more than once,
+//! so its only side effects go through [`Activity::write`] (Mnesia User's Guide, "Locking").
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::shortener::machine::{Command, Outcome};
 use crate::shortener::transaction::{TransactionView, Write as Change, accessed_codes, written_codes};
 use crate::shortener::{FencedWriteResult, Lock, MicroOperation, TransactionResult, WriteResult};
 
-/// Evaluates the function of a command.
+/// Evaluates the transaction function for a command.
 pub(super) async fn evaluate(command: &Command, activity: &mut Activity) -> Result<Outcome, Abort> {
     Ok(match command {
         Command::Follow { code } => Outcome::Target(activity.read(code).await?.url),
@@ -89,13 +89,14 @@ pub(super) async fn evaluate(command: &Command, activity: &mut Activity) -> Resu
     })
 }
 
-/// Writes a link with this target.
+/// Writes `link` with its target set to `url`.
 fn set_target(activity: &mut Activity, code: &str, link: Link, url: &str) -> WriteResult {
     activity.write(Write::Link(code.to_owned(), Link { url: Some(url.to_owned()), ..link }));
     WriteResult::Done
 }
 
-/// Reads all links first, and locks for writing those that are to be written, so that no read lock has to be raised.
+/// Runs a client transaction. Reads all links first, and takes write locks on the links that will be written, so that
+/// no read lock needs an upgrade.
 async fn transact(steps: &[MicroOperation], activity: &mut Activity) -> Result<TransactionResult, Abort> {
     let (mut view, mut links, write_set) = (TransactionView::default(), BTreeMap::new(), written_codes(steps));
     for code in accessed_codes(steps) {

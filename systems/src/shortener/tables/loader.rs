@@ -1,8 +1,10 @@
-//! Loading the tables when a node starts: from a copy that is active, or from its own disk if no other can be newer.
+//! Loads the tables when a node starts. The node copies them from an active replica, or loads them from its own disk if
+//! no other replica can be newer.
 //!
-//! The log knows which copies were active when the node went down. Those may have gone on without it, and so may those that were active
-//! when they went down. A node waits until it has heard of all of them, and one of the last that were alive loads its disk: all others
-//! copy from it. Source: Mnesia User's Guide, "Loading Tables at Startup".
+//! The log records which replicas were active when the node went down. Those replicas may have newer data, and so may
+//! the replicas that were active when they went down. A node waits until it has heard from all of these nodes. One of
+//! the last nodes to go down then loads from disk, and all other nodes copy from it. Source: Mnesia User's Guide,
+//! "Loading Tables at Startup".
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,30 +19,30 @@ use super::operator::winner;
 use super::replica::Replica;
 use crate::annotations::Role;
 
-/// How often a node looks whether it can load its tables.
+/// The interval between attempts to load the tables.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// How long a node that forces its tables waits for others, as with `wait_for_tables/2`.
+/// How long a node waits for other nodes before force-loading its tables, as with `wait_for_tables/2`.
 const FORCE_LOAD_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Where a node that starts finds the newest copy.
+/// The location of the newest replica, from the view of a starting node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum LoadSource {
-    /// On its own disk.
+    /// The node's own disk has the newest replica.
     Disk,
-    /// At this node.
+    /// The named node has the newest replica.
     Node(Arc<str>),
-    /// That is not known before these nodes answer, or have loaded their copies.
+    /// The location is unknown until these nodes respond or load their tables.
     WaitFor(BTreeSet<Arc<str>>),
 }
 
-/// Finds the newest copy by what the nodes that answer say of themselves.
+/// Locates the newest replica, based on the status of the responding nodes.
 fn find_load_source(nodes: &BTreeMap<Arc<str>, Status>, node_id: &Arc<str>) -> LoadSource {
     let waits_for = |node: &Arc<str>| LoadSource::WaitFor(BTreeSet::from([node.clone()]));
     if let Some(master) = &nodes[node_id].master {
         match nodes.get(master) {
             Some(status) if status.phase == Phase::Running => return LoadSource::Node(master.clone()),
-            // Two that are each other's master would wait for ever.
+            // Two nodes that name each other as master would wait forever.
             Some(status) if status.master.is_some() => {}
             _ => return waits_for(master),
         }
@@ -54,7 +56,7 @@ fn find_load_source(nodes: &BTreeMap<Arc<str>, Status>, node_id: &Arc<str>) -> L
     if !unresponsive.is_empty() {
         return LoadSource::WaitFor(unresponsive);
     }
-    // The last ones were active for each other; nobody outlived them.
+    // The last nodes to go down all considered each other active, so no other node outlived them.
     let is_last = |name: &&Arc<str>| {
         possibly_newer_nodes(nodes, name).iter().all(|other| possibly_newer_nodes(nodes, other).contains(*name))
     };
@@ -64,8 +66,8 @@ fn find_load_source(nodes: &BTreeMap<Arc<str>, Status>, node_id: &Arc<str>) -> L
     }
 }
 
-/// The nodes whose copies may be as new as that of `node`, or newer: those that were active when it went down, and in turn those that
-/// were when they did.
+/// Returns the nodes whose replicas may be at least as new as the replica of `node`. These are the nodes that were
+/// active when `node` went down and, transitively, the nodes that were active when those nodes went down.
 fn possibly_newer_nodes(nodes: &BTreeMap<Arc<str>, Status>, node: &Arc<str>) -> BTreeSet<Arc<str>> {
     let mut visited = BTreeSet::from([node.clone()]);
     let mut stack = vec![node];
@@ -77,7 +79,7 @@ fn possibly_newer_nodes(nodes: &BTreeMap<Arc<str>, Status>, node: &Arc<str>) -> 
 }
 
 impl Replica {
-    /// Loads the tables, however long it takes.
+    /// Loads the tables, retrying until it succeeds.
     pub(super) async fn load(self) {
         let (tid, start_time) = (self.begin(), Instant::now());
         self.state_log().report_role(Role::starting());
@@ -116,7 +118,8 @@ impl Replica {
         tracing::info!("loads the tables from disk");
     }
 
-    /// Copies the tables while all active copies stand still; nothing has changed if one of them does not.
+    /// Copies the tables from `node` while all active replicas are locked. Changes nothing if any replica does not
+    /// grant the lock.
     async fn load_from(&self, tid: &Tid, node: &Arc<str>) {
         let Some(mut copies) = self.state().peer_statuses.get(node).map(|status| status.copies.clone()) else { return };
         copies.remove(&self.node_id);
@@ -143,7 +146,8 @@ impl Replica {
                 self.state_log().report_role(Role::running());
                 tracing::info!("loads the tables from {node}");
             } else {
-                // All others are gone. They may start again and know nothing of this copy: it waits for them.
+                // All other nodes are down. They may restart without knowing about this replica, so it must wait for
+                // them.
                 let mut state = self.state();
                 (state.copies, state.phase) = (joined_copies, Phase::Starting);
             }
@@ -157,7 +161,7 @@ impl Replica {
 mod tests {
     use super::*;
 
-    /// Nodes that start, each with the names of the copies that were active when it went down.
+    /// Returns the status of starting nodes. Each node is paired with the replicas that were active when it went down.
     fn starting_nodes(nodes: &[(&str, &str)]) -> BTreeMap<Arc<str>, Status> {
         let status = |copies: &str| Status {
             incarnation: 2,

@@ -1,7 +1,9 @@
-//! The locks on one copy: two-phase locking, with wait-die against deadlocks (Mnesia User's Guide, "Locking").
+//! A replica's lock manager. It uses two-phase locking with wait-die deadlock prevention (Mnesia User's Guide,
+//! "Locking").
 //!
-//! Whoever asks for what a younger transaction has waits for it. Whoever asks for what an older one has gives all its locks back and
-//! begins again, as old as it was. So nobody ever waits for an older one, and no circle of waiting can close.
+//! A transaction waits for a lock that a younger transaction holds. If an older transaction holds the lock, the
+//! requester releases all of its locks and restarts with its original age. A transaction therefore never waits for an
+//! older transaction, so waits cannot form a cycle.
 
 use std::collections::BTreeSet;
 
@@ -10,16 +12,16 @@ use serde::{Deserialize, Serialize};
 use super::message::Tid;
 use super::records::Key;
 
-/// What a lock is for.
+/// The kind of a lock.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) enum Mode {
-    /// Others may read the record, too.
+    /// A shared lock on a record.
     Read(Key),
-    /// Nobody else may.
+    /// An exclusive lock on a record.
     Write(Key),
-    /// A dirty operation is under way. It waits for no record, and only a copy that is to be loaded waits for it.
+    /// Marks a dirty operation in progress. It conflicts only with a table load.
     Dirty,
-    /// The whole copy stands still, so that another can be made of it.
+    /// Locks the entire replica, so that another node can copy it.
     Load,
 }
 
@@ -33,17 +35,17 @@ impl Mode {
     }
 }
 
-/// What became of a request for a lock.
+/// The result of a lock request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LockResult {
     Granted,
-    /// Ask again when a lock was given back.
+    /// The caller must retry after a lock is released.
     Queued,
-    /// Give back all locks, and begin again.
+    /// The caller must release all of its locks and restart the transaction.
     Restart,
 }
 
-/// Who holds which lock on a copy, and who waits.
+/// The held locks and the waiting lock requests on a replica.
 #[derive(Debug, Default)]
 pub(super) struct Locker {
     held: BTreeSet<(Tid, Mode)>,
@@ -51,8 +53,8 @@ pub(super) struct Locker {
 }
 
 impl Locker {
-    /// Asks for a lock, for the first time or again. Of those who wait the oldest is the next: else nobody could load a copy while
-    /// others go on to read and write.
+    /// Requests a lock or retries a queued request. The oldest waiter goes first. Otherwise a steady stream of reads
+    /// and writes would starve a table load.
     pub(super) fn lock(&mut self, tid: &Tid, mode: &Mode) -> LockResult {
         let conflicts = |lock: &&(Tid, Mode)| lock.0 != *tid && lock.1.conflicts_with(mode);
         let holders: Vec<&Tid> = self.held.iter().filter(conflicts).map(|(holder, _)| holder).collect();
@@ -77,7 +79,7 @@ impl Locker {
         result
     }
 
-    /// Whether a transaction waits for a lock: not any more if it was released meanwhile.
+    /// Returns whether a transaction is waiting for the lock. A transaction that has been released is no longer queued.
     pub(super) fn is_queued(&self, tid: &Tid, mode: &Mode) -> bool {
         self.queue.contains(&(tid.clone(), mode.clone()))
     }
@@ -86,13 +88,13 @@ impl Locker {
         self.held.contains(&(tid.clone(), mode.clone()))
     }
 
-    /// Gives back all locks of a transaction, and its place in the queue.
+    /// Releases all locks of a transaction and removes its queued requests.
     pub(super) fn release(&mut self, tid: &Tid) {
         self.held.retain(|(holder, _)| holder != tid);
         self.queue.retain(|(waiter, _)| waiter != tid);
     }
 
-    /// Everybody who holds a lock or waits for one, for whom this is true.
+    /// Returns the transactions that hold or wait for a lock and that match the predicate.
     pub(super) fn matching_transactions(&self, predicate: impl Fn(&Tid) -> bool) -> BTreeSet<Tid> {
         self.held.iter().chain(&self.queue).map(|(tid, _)| tid).filter(|tid| predicate(tid)).cloned().collect()
     }

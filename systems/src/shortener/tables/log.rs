@@ -1,4 +1,4 @@
-//! The log on the disk (`LATEST.LOG`): what was committed, and which copies were active.
+//! The on-disk log (`LATEST.LOG`), which records committed transactions and the set of active replicas.
 
 use std::sync::Arc;
 
@@ -7,34 +7,34 @@ use serde::{Deserialize, Serialize};
 use super::message::{ActiveReplicas, Tid};
 use super::records::{Tables, Write};
 
-/// The file.
+/// The name of the log file.
 pub(super) const LATEST_LOG: &str = "LATEST.LOG";
 
-/// After so many records the log is dumped: one record with all tables takes the place of all (`dump_log_write_threshold`).
+/// The number of records after which the log is compacted into a dump of all tables (`dump_log_write_threshold`).
 pub(super) const DUMP_THRESHOLD: usize = 1000;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Entry {
-    /// The node is started for the so many-th time.
+    /// The node started. The value is the number of times it has started so far.
     Started(u64),
     Committed(Tid, Vec<Write>),
-    /// These copies are active, and no others. Mnesia notes a `mnesia_down` for each node that is not among them any more.
+    /// The complete set of active replicas. Mnesia instead logs a `mnesia_down` for each node that leaves the set.
     Active(ActiveReplicas),
-    /// `set_master_nodes`: the next start loads the copy of this node.
+    /// Records `set_master_nodes`: on its next start, the node loads its tables from the named node.
     Master(Arc<str>),
-    /// All tables as they are.
+    /// A snapshot of all tables.
     Dump(Tables),
 }
 
-/// What all entries together say.
+/// The state that results from replaying all log entries.
 #[derive(Debug, Default)]
 pub(super) struct RecoveredState {
     pub(super) incarnations: u64,
     pub(super) tables: Tables,
-    /// `None` on a new disk.
+    /// The replicas that were last recorded as active, or `None` on a new disk.
     pub(super) active: Option<ActiveReplicas>,
     pub(super) master: Option<Arc<str>>,
-    /// How many entries there are.
+    /// The number of entries in the log.
     pub(super) entry_count: usize,
 }
 

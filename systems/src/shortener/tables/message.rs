@@ -1,4 +1,4 @@
-//! What nodes say to one another. The names are those of Mnesia's own messages, where it has them.
+//! The messages that nodes exchange. They use Mnesia's message names where an equivalent exists.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -9,19 +9,19 @@ use serde::{Deserialize, Serialize};
 use super::locker::Mode;
 use super::records::{Key, Tables, Write};
 
-/// A transaction, or a dirty operation. The order is that of age: a Lamport clock that all nodes keep, the smaller the older. One that
-/// is restarted keeps it, so that it becomes the oldest at last.
+/// The ID of a transaction or dirty operation. IDs are ordered by a Lamport clock, and a smaller ID is older. A
+/// restarted transaction keeps its ID, so it eventually becomes the oldest transaction.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Tid {
     pub(super) clock: u64,
-    /// Who coordinates it.
+    /// The coordinating node.
     pub(super) node: Arc<str>,
-    /// Which incarnation of that node.
+    /// The incarnation number of the coordinating node.
     pub(super) incarnation: u64,
 }
 
 impl Tid {
-    /// The incarnation of the node, as a name.
+    /// Returns the name of the coordinator's incarnation, such as `n1/2`.
     pub(super) fn session(&self) -> String {
         format!("{}/{}", self.node, self.incarnation)
     }
@@ -33,72 +33,74 @@ impl fmt::Display for Tid {
     }
 }
 
-/// The nodes that have an active copy, and which incarnation of each.
+/// The nodes that have an active replica, mapped to their incarnation numbers.
 pub(super) type ActiveReplicas = BTreeMap<Arc<str>, u64>;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Request {
-    /// Are you there? All transactions of this incarnation of the sender that are older than `oldest` have ended.
+    /// A liveness check. It also announces that all transactions of the sender's incarnation that are older than
+    /// `oldest` have ended.
     Ping { incarnation: u64, oldest: u64 },
-    /// Lock a record of your copy, or the whole of it for a copy that is to be loaded.
+    /// Locks a record on the receiver's replica, or the entire replica for a table load.
     Lock(Tid, Mode),
-    /// Can this be committed? You are to hold these locks for it.
+    /// Requests a vote on the commit. The receiver must hold the locks on these keys for the transaction.
     AskCommit(Tid, Vec<Key>),
-    /// It is committed, on the copies of these nodes.
+    /// Commits the writes. The set lists the nodes whose replicas take part in the commit.
     DoCommit(Tid, Vec<Write>, BTreeSet<Arc<str>>),
-    /// It has ended, or is restarted: give its locks back.
+    /// Releases the locks of a transaction that has ended or is restarting.
     Release(Tid),
-    /// Its coordinator is gone. Did you commit it?
+    /// Queries whether the receiver committed a transaction whose coordinator is down.
     WhatHappened(Tid),
-    /// Send me all that you have; I hold the lock for it.
+    /// Requests a copy of all tables. The sender holds the load lock.
     SendTable(Tid),
-    /// My copy is loaded: from now on it takes part.
+    /// Announces that the sender has loaded its tables and is now an active replica.
     AddActiveReplica(Tid),
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Reply {
     Pong(Status),
-    /// The lock is yours.
+    /// The lock was granted.
     Granted,
-    /// An older transaction has the lock, or waits for it: give back what you have, and begin again.
+    /// An older transaction holds the lock or is waiting for it. The requester must release its locks and restart.
     Restart,
     VoteYes,
     VoteNo,
-    /// It is on the disk here.
+    /// The commit is on the replying node's disk.
     Committed,
-    /// What was committed; `None` if it was not, and never will be.
+    /// The committed writes, or `None` if the transaction was not committed and never will be.
     Outcome(Option<Vec<Write>>),
-    /// All tables, and the copies that are active.
+    /// All tables and the set of active replicas.
     Table(Box<Tables>, ActiveReplicas),
     Done,
-    /// Mnesia does not run here, or this node has taken the sender for dead: they have nothing to do with each other.
+    /// Mnesia is not running on the replying node, or that node has marked the sender as down.
     NodeNotRunning,
 }
 
-/// How far a node is.
+/// A node's startup phase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Phase {
-    /// Its tables are not loaded.
+    /// The node has not loaded its tables.
     Starting,
-    /// They are, and not every other copy knows it.
+    /// The node has loaded its tables, but not all other replicas know this yet.
     Joining,
     Running,
 }
 
-/// What a node says of itself.
+/// The status that a node reports about itself.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Status {
     pub(super) incarnation: u64,
     pub(super) phase: Phase,
-    /// The copies that are active as it knows; while it starts, those that were when it went down.
+    /// The replicas that the node considers active. During startup, these are the replicas that were active when it
+    /// went down.
     pub(super) copies: ActiveReplicas,
-    /// The node whose copy an operator told it to load.
+    /// The node from which the operator has directed this node to load its tables.
     pub(super) master: Option<Arc<str>>,
 }
 
 impl Status {
-    /// The names of the nodes whose copies are active.
+    /// Returns the names of the nodes whose replicas are active.
     pub(super) fn active_nodes(&self) -> BTreeSet<&Arc<str>> {
         self.copies.keys().collect()
     }

@@ -1,34 +1,42 @@
-//! `tables` and `tables-majority`: tables with a copy on every node, as Erlang's database Mnesia keeps them.
+//! The `tables` and `tables-majority` systems, which replicate tables on every node like Erlang's Mnesia database.
 //!
-//! Every node has all records in memory and in a log on its disk. A transaction locks and reads as it goes: a read lock on the copy of
-//! its own node, a write lock on every copy that is active. A node that does not answer is taken for dead, and the others go on without
-//! its copy; when it starts again it loads one that is active. That is right as long as such a node *is* dead. If the network was cut,
-//! both sides have gone on, and somebody has to say whose tables are kept.
+//! Every node keeps all records in memory and in a log on disk. A transaction acquires locks as it runs: read locks on
+//! the local replica, and write locks on every active replica. An unresponsive node is marked as down, and the other
+//! nodes continue without it. When that node restarts, it loads its tables from an active replica.
 //!
-//! | part | what it is | in Mnesia |
+//! This design is correct only if an unresponsive node really *is* down. During a partition, both sides continue, and
+//! an operator must later choose which side's tables to keep.
+//!
+//! | Module | Purpose | Mnesia equivalent |
 //! |---|---|---|
-//! | `records` | the tables `link` and `lock`, and the counter of redirects | `mnesia:create_table/2` |
-//! | `functions` | what the link shortener does in its transactions | the function of `mnesia:transaction/1` |
-//! | `transaction` | a node as a coordinator; dirty operations | `mnesia_tm` |
-//! | `participant` | what a node answers to others | `mnesia_tm` |
-//! | `locker` | two-phase locking with wait-die | `mnesia_locker` |
-//! | `replica`, `log` | a copy in memory and on disk, and which copies are active | `disc_copies`, `LATEST.LOG`, `mnesia_recover` |
-//! | `monitor` | who is taken for dead, and who was not | `mnesia_monitor` |
-//! | `loader` | where a node that starts finds the newest copy | `mnesia_controller`, `mnesia_loader` |
-//! | `operator` | who ends a partition | `mnesia:set_master_nodes/1` |
-//! | `message` | what nodes say to one another | |
-//! | [`weakened`] | variants that leave a rule out | |
+//! | `records` | The `link` and `lock` tables, and the redirect counter | `mnesia:create_table/2` |
+//! | `functions` | The link shortener's transaction functions | The function passed to `mnesia:transaction/1` |
+//! | `transaction` | The coordinator role and dirty operations | `mnesia_tm` |
+//! | `participant` | Handles requests from other nodes | `mnesia_tm` |
+//! | `locker` | Two-phase locking with wait-die | `mnesia_locker` |
+//! | `replica`, `log` | The replica in memory and on disk, and the set of active replicas | `disc_copies`, `LATEST.LOG`, `mnesia_recover` |
+//! | `monitor` | Detects failures and partitions | `mnesia_monitor` |
+//! | `loader` | Finds the newest replica at startup | `mnesia_controller`, `mnesia_loader` |
+//! | `operator` | Resolves a split brain | `mnesia:set_master_nodes/1` |
+//! | `message` | Messages between nodes | |
+//! | [`weakened`] | Buggy variants | |
 //!
-//! Source: Erlang/OTP, "Mnesia User's Guide", the chapters "Transactions and Other Access Contexts" and "Mnesia System Information".
-//! Two rules are stricter here. Locks are given back only when every copy has the commit on its disk, so that nobody sees what a power
-//! loss of all nodes may take back. And whoever is told of a commit without some node's copy takes that node for dead, too, as Erlang's
-//! `global` does since OTP 25 to keep partitions from overlapping.
+//! Source: Erlang/OTP, "Mnesia User's Guide", the chapters "Transactions and Other Access Contexts" and "Mnesia System
+//! Information".
 //!
-//! Mnesia as it comes is nearer to [`weakened::TABLES_NO_SYNC`], and weaker still: its log waits up to two seconds in the memory of the
-//! process (`disk_log_1`), so that a crash of all nodes loses commits, where that variant takes a power loss.
+//! This implementation is stricter than Mnesia in two ways:
 //!
-//! What is dirty: redirects are counted by `dirty_update_counter` in a `sync_dirty` activity, and read by `dirty_read`. All else is a
-//! transaction.
+//! - Locks are released only after every replica has the commit on disk. No transaction can observe data that a
+//!   cluster-wide power loss could erase.
+//! - A node that receives a commit that excludes some replica also marks that replica's node as down. Erlang's `global`
+//!   has done the same since OTP 25 to prevent overlapping partitions.
+//!
+//! Mnesia's default behavior is closer to [`weakened::TABLES_NO_SYNC`], and even weaker. Its log stays in process
+//! memory for up to two seconds (`disk_log_1`), so a crash of all nodes loses commits. That variant loses commits only
+//! in a power loss.
+//!
+//! Redirects are counted with `dirty_update_counter` in a `sync_dirty` activity, and read with `dirty_read`. All other
+//! operations are transactions.
 
 mod functions;
 mod loader;
@@ -55,25 +63,25 @@ use crate::system::description::{Failure, LOST_WRITE_ANOMALIES, STALE_READ_ANOMA
 use crate::system::{Claim, Level, Offer, System};
 use replica::Replica;
 
-/// The rules that a variant can leave out.
+/// The rules that a buggy variant can disable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Rule {
-    /// A write lock is one on every active copy.
+    /// A write lock is acquired on every active replica.
     LockEveryCopy,
-    /// What is read is locked.
+    /// Reads acquire locks.
     LockReads,
-    /// A commit is on the disk before anybody is told.
+    /// A commit is synced to disk before it is acknowledged.
     SyncLog,
-    /// A node that starts waits for the copies that were active when it went down.
+    /// A starting node waits for the replicas that were active when it went down.
     AwaitLastCopy,
-    /// A node that starts answers nothing before its tables are loaded.
+    /// A starting node serves no requests until its tables are loaded.
     LoadFirst,
 }
 
-/// The rules that a node keeps to.
+/// The configuration of a node.
 #[derive(Clone, Copy, Debug)]
 struct Rules {
-    /// The table option `majority`: nothing is updated where half of the copies or fewer are active.
+    /// The `majority` table option, which rejects updates unless more than half of the replicas are active.
     majority: bool,
     disabled_rule: Option<Rule>,
 }
@@ -86,10 +94,10 @@ impl Rules {
     }
 }
 
-/// Under these a node that does not answer is dead, as Mnesia takes it to be.
+/// The nemeses under which an unresponsive node really is down, as Mnesia assumes.
 const CRASH_ONLY_NEMESES: &[&str] = &["none", "crash", "power-loss", "skew"];
 
-/// The system that goes on on both sides of a cut.
+/// The Mnesia-style system, in which both sides of a partition keep accepting writes.
 pub const TABLES: System = System {
     name: "tables",
     about: "link shortener on fully replicated tables, like Erlang's Mnesia with `sync_log` on every commit",
@@ -137,7 +145,7 @@ pub const TABLES: System = System {
     start: |node| start(node, DEFAULT_RULES),
 };
 
-/// The system whose smaller side only reads.
+/// The Mnesia-style system in which the minority side of a partition serves only reads.
 pub const TABLES_MAJORITY: System = System {
     name: "tables-majority",
     about: "`tables` with the `majority` option: writes need a majority of active replicas",

@@ -1,9 +1,9 @@
-//! Which other nodes run Mnesia: each is pinged, and one that does not answer is taken for dead (`mnesia_down`), whether it is or the
-//! network is cut.
+//! Failure detection. Each node pings its peers and marks an unresponsive peer as down (`mnesia_down`), whether the
+//! peer crashed or is partitioned.
 //!
-//! Nothing tells these two apart before the node answers again. Then both have taken each other for dead and gone on, and each says so
-//! as Mnesia does: `inconsistent_database`, `running_partitioned_network`. Nothing is merged. Source: Mnesia User's Guide, "Recovery from
-//! Communication Failure".
+//! The two cases are indistinguishable until the peer responds again. If both nodes have continued without each other,
+//! each node logs Mnesia's error: `inconsistent_database`, `running_partitioned_network`. The tables are not merged.
+//! Source: Mnesia User's Guide, "Recovery from Communication Failure".
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,18 +11,18 @@ use std::time::Duration;
 use super::message::{Phase, Reply, Request, Status};
 use super::replica::Replica;
 
-/// Between two pings to the same node.
+/// The interval between two pings to the same node.
 const PING_INTERVAL: Duration = Duration::from_millis(100);
 
-/// How long a node has for its answer.
+/// The timeout for the reply to a ping.
 const PING_TIMEOUT: Duration = Duration::from_millis(200);
 
-/// After so many pings without an answer a node is taken for dead. In Erlang that takes a minute, or the end of a connection
-/// (`net_ticktime`).
+/// The number of consecutive missed pings after which a node is marked as down. Erlang instead waits for one minute
+/// (`net_ticktime`) or for the connection to close.
 const MAX_MISSED_PINGS: u32 = 3;
 
 impl Replica {
-    /// Pings another node for ever.
+    /// Pings a peer forever, and marks it as down if it stops responding.
     pub(super) async fn monitor_peer(self, peer: Arc<str>) {
         let (mut missed_pings, mut tracked_incarnation, mut partition_logged) = (0, 0, false);
         loop {
@@ -58,8 +58,8 @@ impl Replica {
         }
     }
 
-    /// Whether this node and one that answers it go on without each other. If only that one does, this one does now, too: a
-    /// connection between Erlang nodes ends for both.
+    /// Returns whether this node and a responding peer are running without each other. If only the peer has dropped
+    /// this node, this node drops the peer too, because a connection between Erlang nodes closes on both ends.
     fn detect_partition(&self, peer: &Arc<str>, active_incarnation: Option<u64>, status: &Status) -> bool {
         if status.phase != Phase::Running || status.copies.get(&self.node_id) == Some(&self.incarnation) {
             return false;

@@ -1,8 +1,9 @@
-//! The operator, who ends a partition: Mnesia merges nothing, and leaves it to people to say which copy is kept (`set_master_nodes`).
+//! A simulated operator that resolves a split brain. Mnesia does not merge tables, so a person must choose the replica
+//! to keep (`set_master_nodes`).
 //!
-//! This one keeps to a simple rule, as `autoheal` of `RabbitMQ` does: the copy with the most nodes on its side wins, of several the one
-//! whose node has the first name. A second after the nodes hear each other again, every node of another side is restarted, and loads
-//! that copy. What only its own side had is gone, acknowledged or not.
+//! The operator follows a simple rule, like `autoheal` in `RabbitMQ`. The replica with the most nodes on its side wins,
+//! and ties go to the node whose name sorts first. One second after the nodes reconnect, every node on a losing side
+//! restarts and loads the winning replica. Writes that only a losing side had are lost, even if they were acknowledged.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -17,20 +18,20 @@ use super::message::{Phase, Status};
 use super::replica::Replica;
 use crate::node::NodeError;
 
-/// How often the operator looks.
+/// The interval between checks for a split brain.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// How long the operator thinks before anything is restarted.
+/// How long a split brain must be visible before the operator restarts a node.
 const RESTART_DELAY: Duration = Duration::from_secs(1);
 
-/// The running node whose copy wins against all others.
+/// Returns the running node whose replica wins a split brain.
 pub(super) fn winner(nodes: &BTreeMap<Arc<str>, Status>) -> Option<&Arc<str>> {
     let running = nodes.iter().filter(|(_, status)| status.phase == Phase::Running);
     running.max_by_key(|(name, status)| (status.copies.len(), Reverse(*name))).map(|(name, _)| name)
 }
 
-/// The master of a node that is on another side than the winner. There are sides once two nodes that run have gone on without each
-/// other; copies that differ for a moment, because a node has just started or died, are none.
+/// Returns the winner if the node `node_id` is on a losing side. A split brain exists only if two running nodes have
+/// dropped each other. A brief disagreement because a node has just started or crashed does not count.
 fn choose_master<'n>(nodes: &'n BTreeMap<Arc<str>, Status>, node_id: &Arc<str>) -> Option<&'n Arc<str>> {
     let node_status = nodes.get(node_id)?;
     let is_partitioned_from = |(name, peer_status): (&Arc<str>, &Status)| {
@@ -43,7 +44,7 @@ fn choose_master<'n>(nodes: &'n BTreeMap<Arc<str>, Status>, node_id: &Arc<str>) 
 }
 
 impl Replica {
-    /// What the operator does on this node; ends with the reason when it is to be restarted.
+    /// Runs the operator on this node. Returns an error with the reason when the node must restart.
     pub(super) async fn run_operator(&self) -> Result<Infallible, NodeError> {
         let mut pending_master: Option<(Arc<str>, Instant)> = None;
         loop {
@@ -68,7 +69,7 @@ impl Replica {
         }
     }
 
-    /// What is known of all nodes that answer, this one among them.
+    /// Returns the status of all responding nodes, including this node.
     pub(super) fn node_statuses(&self) -> BTreeMap<Arc<str>, Status> {
         let local_status = self.status();
         let mut nodes = self.state().peer_statuses.clone();
@@ -82,7 +83,7 @@ mod tests {
     use super::*;
     use crate::shortener::tables::message::ActiveReplicas;
 
-    /// Running nodes, each with the names of the copies that it takes for active.
+    /// Returns the status of running nodes. Each node is paired with the replicas that it considers active.
     fn running_nodes(sides: &[(&str, &str)]) -> BTreeMap<Arc<str>, Status> {
         let status = |copies: &str| {
             let copies: ActiveReplicas = copies.split(' ').map(|name| (name.into(), 1)).collect();

@@ -1,4 +1,5 @@
-//! What a node answers to others: as a participant in their transactions, and while they load a copy.
+//! Handles requests from other nodes, both as a participant in their transactions and as a source for their table
+//! loads.
 
 use std::sync::Arc;
 
@@ -8,7 +9,7 @@ use super::records::Key;
 use super::replica::Replica;
 
 impl Replica {
-    /// Answers another node, or this one itself.
+    /// Handles a request from a peer or from this node.
     pub(super) async fn handle_request(&self, from: &Arc<str>, request: Request) -> Reply {
         match request {
             Request::Ping { incarnation, oldest } => Reply::Pong(self.handle_ping(from, incarnation, oldest)),
@@ -16,7 +17,7 @@ impl Replica {
             Request::SendTable(tid) => self.send_table(&tid),
             Request::AddActiveReplica(tid) => self.add_active_replica(&tid).await,
             Request::WhatHappened(tid) => {
-                // What that node still says comes too late from now on: the answer stays true.
+                // Mark the coordinator as down first. Its late messages are then rejected, so this reply stays true.
                 self.mnesia_down(&tid.node, tid.incarnation);
                 Reply::Outcome(self.outcome(&tid))
             }
@@ -35,14 +36,16 @@ impl Replica {
         }
     }
 
-    /// Whether this node and the coordinator take each other for active. Every message with a transaction brings the Lamport clock on.
+    /// Returns whether this node has loaded its tables and considers the transaction's coordinator active. Also
+    /// advances the Lamport clock.
     fn can_participate(&self, tid: &Tid) -> bool {
         let mut state = self.state();
         state.clock = state.clock.max(tid.clock);
         state.phase != Phase::Starting && state.copies.get(&tid.node) == Some(&tid.incarnation)
     }
 
-    /// Hears of a node, perhaps that it was started again: then what it was before is gone.
+    /// Records a peer's incarnation number. A new incarnation means that the peer restarted, so its earlier
+    /// incarnations are marked as down.
     pub(super) fn observe_incarnation(&self, peer: &Arc<str>, incarnation: u64) {
         let old_incarnation = {
             let mut state = self.state();
@@ -69,7 +72,8 @@ impl Replica {
         self.status()
     }
 
-    /// Yes, if the locks are still there: they are not if this node had taken the coordinator for dead.
+    /// Votes yes if the transaction still holds its write locks. The locks are gone if this node has marked the
+    /// coordinator as down.
     fn vote(&self, tid: &Tid, keys: Vec<Key>) -> Reply {
         let mut state = self.state();
         if !keys.into_iter().all(|key| state.locker.holds(tid, &Mode::Write(key))) {
@@ -92,7 +96,7 @@ impl Replica {
         Reply::Table(Box::new(state.tables.clone()), state.copies.clone())
     }
 
-    /// Takes a copy that was just loaded into the active ones. That is on the disk before the copy is used.
+    /// Adds a newly loaded replica to the active set. The change is synced to disk before the replica is used.
     async fn add_active_replica(&self, tid: &Tid) -> Reply {
         if tid.node == self.node_id {
             return Reply::Done;

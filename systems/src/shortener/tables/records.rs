@@ -1,4 +1,4 @@
-//! What the tables hold: three of them, each with a key and one record for it (Mnesia's table type `set`).
+//! The contents of the three tables. Each table has one record per key (Mnesia's table type `set`).
 
 use std::collections::BTreeMap;
 
@@ -8,41 +8,42 @@ use super::message::Tid;
 use crate::node::monitor::states::StateLog;
 use crate::shortener::describe_link;
 
-/// A record of the table `link`. One that was deleted stays with its fence: the holder of an old token may still come.
+/// A record in the `link` table. A deleted link keeps its fencing token, because a write with an old token can still
+/// arrive.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Link {
     pub(super) url: Option<String>,
-    /// What transactions appended.
+    /// The values that transactions have appended.
     pub(super) history: Vec<i64>,
-    /// The newest fencing token that it was written with.
+    /// The newest fencing token that the link was written with.
     pub(super) fence: u64,
 }
 
-/// A record of the table `lock`: the locks that clients take, which are none of Mnesia's.
+/// A record in the `lock` table. These locks belong to clients and are unrelated to Mnesia's transaction locks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct ClientLock {
     pub(super) last_token: u64,
     pub(super) is_held: bool,
 }
 
-/// The name of a record, by which it is locked.
+/// The key of a record, which is also the unit of locking.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) enum Key {
     Link(String),
     Lock(String),
 }
 
-/// A change of one record.
+/// A change to one record.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Write {
     Link(String, Link),
     Lock(String, ClientLock),
-    /// `dirty_update_counter`: adds one, whatever the count is.
+    /// Increments a link's redirect count, like `dirty_update_counter`.
     Count(String),
 }
 
 impl Write {
-    /// The link that it is about, if it is about one.
+    /// Returns the code of the affected link, or `None` for a write to the `lock` table.
     pub(super) fn code(&self) -> Option<&String> {
         match self {
             Write::Link(code, _) | Write::Count(code) => Some(code),
@@ -50,7 +51,7 @@ impl Write {
         }
     }
 
-    /// What must be locked for it; a count is dirty, and locks nothing.
+    /// Returns the key that must be locked for this write. A counter update is a dirty operation and needs no lock.
     pub(super) fn key(&self) -> Option<Key> {
         match self {
             Write::Link(code, _) => Some(Key::Link(code.clone())),
@@ -60,13 +61,13 @@ impl Write {
     }
 }
 
-/// All tables of one copy.
+/// All tables of one replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Tables {
     links: BTreeMap<String, Link>,
     locks: BTreeMap<String, ClientLock>,
     redirects: BTreeMap<String, u64>,
-    /// The latest commit of each incarnation of each node that is in here.
+    /// The clock value of the latest applied commit from each incarnation of each node.
     latest: BTreeMap<String, u64>,
 }
 
@@ -83,7 +84,7 @@ impl Tables {
         self.redirects.get(code).copied().unwrap_or_default()
     }
 
-    /// Says what the link of each code is here.
+    /// Publishes the state of these links to `states`.
     pub(super) fn publish<'c>(&self, codes: impl IntoIterator<Item = &'c String>, states: &StateLog) {
         for code in codes {
             let Link { url, history, .. } = self.link(code);
@@ -92,17 +93,17 @@ impl Tables {
         }
     }
 
-    /// Says the same of all.
+    /// Publishes the state of all links to `states`.
     pub(super) fn publish_all(&self, states: &StateLog) {
         self.publish(self.links.keys(), states);
     }
 
-    /// The latest commit of a node's incarnation, by [`Tid::session`].
+    /// Returns the clock value of the latest commit from an incarnation, which is named by [`Tid::session`].
     pub(super) fn latest_commit(&self, session: &str) -> Option<u64> {
         self.latest.get(session).copied()
     }
 
-    /// Carries out what was committed.
+    /// Applies the writes of a committed transaction.
     pub(super) fn apply(&mut self, tid: &Tid, writes: &[Write]) {
         let latest = self.latest.entry(tid.session()).or_default();
         *latest = tid.clock.max(*latest);

@@ -1,4 +1,5 @@
-//! A node's copy of the tables: in memory, with a log on the disk (`disc_copies`), its locks, and the set of copies that are active.
+//! A node's replica. It holds the tables in memory with a log on disk (`disc_copies`), the locks, and the set of active
+//! replicas.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -22,13 +23,14 @@ use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeError, spawn};
 
-/// How long a request for a lock is kept in the queue.
+/// The maximum time that a lock request waits in the queue.
 const LOCK_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// So many outcomes are known to who asks what happened; Mnesia forgets them after some minutes.
+/// The number of recent commits that are kept for [`Request::WhatHappened`] queries. Mnesia instead discards them after
+/// a few minutes.
 const MAX_OUTCOMES: usize = 4096;
 
-/// A node's copy; clones are the same.
+/// A node's replica. Clones share the same state.
 #[derive(Clone)]
 pub(super) struct Replica {
     pub(super) node_id: Arc<str>,
@@ -40,34 +42,34 @@ pub(super) struct Replica {
     fail_stop: FailStop,
     log: Journal<Entry>,
     state: Arc<Mutex<State>>,
-    /// A lock was given back.
+    /// Notified when a lock is released.
     lock_released: Arc<Notify>,
 }
 
 pub(super) struct State {
     pub(super) tables: Tables,
     pub(super) phase: Phase,
-    /// While the node starts: those that were active when it went down.
+    /// The active replicas. During startup, these are the replicas that were active when the node went down.
     pub(super) copies: ActiveReplicas,
     pub(super) master: Option<Arc<str>>,
     pub(super) locker: Locker,
     pub(super) rng: ChaCha8Rng,
-    /// What other nodes said of themselves last; nothing of those that don't answer.
+    /// The latest status of each peer. Unresponsive peers are removed.
     pub(super) peer_statuses: BTreeMap<Arc<str>, Status>,
-    /// The latest incarnation of every other node that was met.
+    /// The latest known incarnation number of each peer.
     pub(super) peer_incarnations: BTreeMap<Arc<str>, u64>,
-    /// What was committed lately.
+    /// The writes of recently committed transactions.
     outcomes: BTreeMap<Tid, Vec<Write>>,
-    /// Transactions of others that this node has said yes to.
+    /// The transactions for which this node has voted yes.
     pub(super) prepared: BTreeSet<Tid>,
-    /// This node's own transactions that have not ended.
+    /// The unfinished transactions that this node coordinates.
     in_progress: BTreeSet<Tid>,
     pub(super) clock: u64,
     log_length: usize,
 }
 
 impl Replica {
-    /// The copy as the disk has it. It takes part in nothing before it is loaded.
+    /// Opens the replica from disk. The replica does not participate in transactions until its tables are loaded.
     pub(super) async fn open(node: &Node, rules: Rules, fail_stop: FailStop) -> Result<Replica, NodeError> {
         let (log, entries) = Journal::open(&node.disk, LATEST_LOG)?;
         let mut recovered = RecoveredState::default();
@@ -113,7 +115,7 @@ impl Replica {
         self.state.lock().expect("the mutex is not poisoned")
     }
 
-    /// The copies that are active.
+    /// Returns the active replicas.
     pub(super) fn active_replicas(&self) -> ActiveReplicas {
         self.state().copies.clone()
     }
@@ -128,12 +130,13 @@ impl Replica {
         self.state().phase == Phase::Running
     }
 
-    /// What the disk gave; of one that has failed nobody gets an answer.
+    /// Unwraps the result of a disk operation. After a disk error, the node stops and this method never returns.
     pub(super) async fn ok_or_fail_stop<T>(&self, result: Result<T, DiskError>) -> T {
         self.fail_stop.unwrap_or_halt(result).await
     }
 
-    /// Appends to the log; durable after [`Replica::sync`]. A disk that takes nothing ends the node there.
+    /// Appends an entry to the log, or compacts the log if it has grown too long. The entry is durable after
+    /// [`Replica::sync`]. Callers stop the node if the append fails.
     pub(super) fn append_to_log(&self, state: &mut State, entry: &Entry) -> Result<(), DiskError> {
         state.log_length += 1;
         if state.log_length < DUMP_THRESHOLD {
@@ -142,7 +145,7 @@ impl Replica {
         self.dump(state)
     }
 
-    /// Puts what the node knows now in the place of the whole log, durably.
+    /// Durably replaces the entire log with a snapshot of the current state.
     pub(super) fn dump(&self, state: &mut State) -> Result<(), DiskError> {
         let tables = Entry::Dump(state.tables.clone());
         let master = state.master.clone().map(Entry::Master);
@@ -151,12 +154,12 @@ impl Replica {
         self.log.rewrite(entries.iter().chain(&master))
     }
 
-    /// Where this node says what its copy holds.
+    /// Returns the log in which this node publishes the state of its replica.
     pub(super) fn state_log(&self) -> StateLog {
         StateLog::new(&self.node_id, &self.monitor)
     }
 
-    /// Has the disk know which copies are active.
+    /// Durably records the set of active replicas.
     pub(super) async fn persist_active_replicas(&self) {
         let append_result = {
             let mut state = self.state();
@@ -171,7 +174,7 @@ impl Replica {
         self.log.sync().await
     }
 
-    /// Begins a transaction, younger than all that this node has heard of.
+    /// Begins a transaction that is younger than every transaction that this node has seen.
     pub(super) fn begin(&self) -> Tid {
         let mut state = self.state();
         state.clock += 1;
@@ -180,30 +183,31 @@ impl Replica {
         tid
     }
 
-    /// The transaction has ended, whatever came of it.
+    /// Marks a transaction as finished, whether it committed or aborted.
     pub(super) fn end(&self, tid: &Tid) {
         self.state().in_progress.remove(tid);
     }
 
-    /// No transaction of this node that is older has not ended.
+    /// Returns a clock value such that all older transactions of this node have finished.
     pub(super) fn oldest_active_clock(&self) -> u64 {
         let state = self.state();
         state.in_progress.first().map_or(state.clock + 1, |tid| tid.clock)
     }
 
-    /// A time to sleep before a transaction begins again.
+    /// Returns a random delay to wait before restarting a transaction.
     pub(super) fn random_backoff(&self) -> Duration {
         Duration::from_millis(self.state().rng.random_range(5..40))
     }
 }
 
-/// What a node must know after a restart, because another counts on it, and what all nodes must end alike, as the monitor names them.
+/// The invariant monitor's labels for the commits that must survive a restart, and for the transaction outcomes that
+/// all nodes must agree on.
 pub(super) const COMMITS: &str = "commits of session";
 pub(super) const TRANSACTION: &str = "transaction";
 
-/// Locks.
+/// Methods for locking.
 impl Replica {
-    /// Locks a record of this copy, or the copy, for a transaction of any node.
+    /// Acquires a lock on a record or on the entire replica for a local or remote transaction.
     pub(super) async fn lock(&self, tid: &Tid, mode: &Mode) -> Reply {
         let deadline = Instant::now() + LOCK_TIMEOUT;
         let mut was_queued = false;
@@ -225,7 +229,7 @@ impl Replica {
         }
     }
 
-    /// Gives back what a transaction has locked here.
+    /// Releases all locks that a transaction holds on this replica.
     pub(super) fn release(&self, tid: &Tid) {
         {
             let mut state = self.state();
@@ -236,10 +240,10 @@ impl Replica {
     }
 }
 
-/// Commits, and nodes that are gone.
+/// Methods for committing and for handling node failures.
 impl Replica {
-    /// Carries out a commit, once; it is on the disk when this returns. Copies that did not take part are active no more, and the log
-    /// says so before it has the commit: a node that starts finds there who may know more than it does.
+    /// Applies a commit at most once and syncs it to disk. Replicas that are not in `participants` are marked as down.
+    /// The log records that change before the commit, so a restarting node knows which nodes may have newer data.
     pub(super) async fn do_commit(&self, tid: &Tid, writes: &[Write], participants: &BTreeSet<Arc<str>>) -> Reply {
         for (peer, incarnation) in self.active_replicas().into_iter().filter(|(name, _)| !participants.contains(name)) {
             self.mnesia_down(&peer, incarnation);
@@ -267,12 +271,12 @@ impl Replica {
         self.append_to_log(&mut state, &Entry::Committed(tid.clone(), writes.to_vec()))
     }
 
-    /// What was committed; `None` if nothing was.
+    /// Returns the writes of a committed transaction, or `None` if this node has no record of the commit.
     pub(super) fn outcome(&self, tid: &Tid) -> Option<Vec<Write>> {
         self.state().outcomes.get(tid).cloned()
     }
 
-    /// This incarnation of a node is taken for dead: its copy is active no more, and its transactions end.
+    /// Marks an incarnation of a peer as down. Removes its replica from the active set and ends its transactions.
     pub(super) fn mnesia_down(&self, peer: &Arc<str>, incarnation: u64) {
         {
             let mut state = self.state();
@@ -283,7 +287,7 @@ impl Replica {
             if state.phase == Phase::Running {
                 tracing::warn!("mnesia_down from {peer}: continues without that replica");
                 let active = Entry::Active(state.copies.clone());
-                // The next commit syncs it: without one nobody relies on it.
+                // The next commit syncs this entry. No node relies on the entry until then.
                 if let Err(error) = self.append_to_log(&mut state, &active) {
                     let fail_stop = self.fail_stop.clone();
                     spawn(async move { fail_stop.unwrap_or_halt(Err(error)).await });
@@ -293,7 +297,8 @@ impl Replica {
         self.end_orphaned_transactions(peer, incarnation);
     }
 
-    /// Ends the transactions that a node's incarnations up to this one have left here.
+    /// Ends the transactions that were left on this replica by a peer's incarnations up to and including
+    /// `last_incarnation`.
     pub(super) fn end_orphaned_transactions(&self, peer: &Arc<str>, last_incarnation: u64) {
         let orphans =
             self.state().locker.matching_transactions(|tid| tid.node == *peer && tid.incarnation <= last_incarnation);
@@ -306,7 +311,8 @@ impl Replica {
         }
     }
 
-    /// The coordinator is gone, and this node has said yes: what the others did decides. Source: "Recovery of Transactions".
+    /// Resolves a transaction for which this node voted yes and whose coordinator is down. Commits it if any active
+    /// replica has committed it, and aborts it otherwise. Source: "Recovery of Transactions".
     async fn recover(self, tid: Tid) {
         if self.outcome(&tid).is_some() {
             return self.release(&tid);

@@ -1,4 +1,4 @@
-//! Nodes in a simulated network, asked over HTTP.
+//! Tests that run nodes on a simulated network and send them HTTP requests.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +18,7 @@ fn client(net: Net) -> Client {
     Client::new(net, Duration::from_secs(1))
 }
 
-/// Three nodes whose tables are loaded.
+/// Starts three nodes and waits for their tables to load.
 fn cluster(rules: Rules) -> Cluster {
     let run_until_restarted = move |node| -> NodeFuture {
         Box::pin(async move {
@@ -55,7 +55,8 @@ fn any_node_serves_the_full_api() {
     });
 }
 
-/// What a write on each side of a cut between n1 and the others came to, and whether n1 has each of the two links at the end.
+/// Partitions `n1` from the other nodes and writes one link on each side. Returns the result of each write, and whether
+/// `n1` has each link after the partition heals.
 fn write_during_partition(rules: Rules) -> ([Result<WriteResult, CallError>; 2], [bool; 2]) {
     let mut cluster = cluster(rules);
     let peers = ["n2", "n3"];
@@ -74,7 +75,7 @@ fn write_during_partition(rules: Rules) -> ([Result<WriteResult, CallError>; 2],
         cluster.sim.repair("n1", peer);
     }
     cluster.run_client(sleep_secs(2));
-    // If the operator has ended its process, this is the restart.
+    // Restart `n1`, in case the operator has stopped its process.
     cluster.sim.bounce("n1");
     cluster.run_client(sleep_secs(2));
     let targets = cluster.run_client(|net| async move {

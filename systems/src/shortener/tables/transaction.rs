@@ -1,8 +1,8 @@
-//! A node as the coordinator of transactions (`mnesia:sync_transaction/1`) and of dirty operations (`sync_dirty`).
+//! The coordinator role for transactions (`mnesia:sync_transaction/1`) and dirty operations (`sync_dirty`).
 //!
-//! A transaction reads and locks as it goes. Then the coordinator asks all active copies whether they can commit, has them do it, and
-//! gives the locks back when it is on every disk: so whoever sees a commit sees what no single crash can take back. Whatever stands
-//! in its way before that restarts it from the beginning.
+//! A transaction acquires locks as it reads. The coordinator then collects votes from all active replicas and sends
+//! them the commit. It releases the locks once the commit is on every disk, so no single crash can undo a visible
+//! commit. Any conflict or failure before the commit restarts the transaction.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,38 +22,39 @@ use crate::shortener::Unavailable;
 use crate::shortener::commands::Execute;
 use crate::shortener::machine::{Command, Outcome};
 
-/// How long a transaction may take until it commits, restarts included, for clients that wait a second. Mnesia's own default is to go on.
+/// The time limit for a transaction to reach its commit, including restarts. Clients time out after one second. By
+/// default, Mnesia retries indefinitely.
 const TRANSACTION_TIMEOUT: Duration = Duration::from_millis(700);
 
-/// How long another copy has for its answer.
+/// The timeout for a request to another replica.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// How soon a copy is asked again that did not answer, and is not taken for dead yet.
+/// The delay before retrying a replica that did not reply but has not been marked as down.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 
-/// Why a node that starts refuses.
+/// The error message for requests that arrive while a node is starting.
 const NOT_LOADED: &str = "the tables are not loaded";
 
-/// Why a transaction does not go on.
+/// The reason why a transaction attempt stopped.
 #[derive(Debug)]
 pub(super) enum Abort {
-    /// It gives its locks back and begins again.
+    /// The transaction releases its locks and restarts.
     Restart,
-    /// It ends.
+    /// The transaction ends with this error.
     Reason(Unavailable),
 }
 
-/// What a function that runs in a transaction has done so far.
+/// The context of a running transaction function, which buffers its writes.
 pub(super) struct Activity {
     replica: Replica,
     tid: Tid,
     writes: Vec<Write>,
-    /// Whether other copies may have locks of it.
+    /// Whether the transaction has requested locks only on the local replica.
     is_local: bool,
 }
 
 impl Activity {
-    /// `mnesia:read/1` on the table `link`: a read lock on this node's copy, and its record.
+    /// Takes a read lock on the local replica and returns the link's record, like `mnesia:read/1`.
     pub(super) async fn read(&self, code: &str) -> Result<Link, Abort> {
         // Deliberate bug in `tables-dirty-read`.
         if self.replica.rules.enforces(Rule::LockReads) {
@@ -65,19 +66,19 @@ impl Activity {
         Ok(self.replica.state().tables.link(code))
     }
 
-    /// `mnesia:wread/1` on the table `link`: a write lock on every active copy.
+    /// Takes a write lock on every active replica and returns the link's record, like `mnesia:wread/1`.
     pub(super) async fn read_for_update(&mut self, code: &str) -> Result<Link, Abort> {
         self.write_lock(Key::Link(code.into())).await?;
         Ok(self.replica.state().tables.link(code))
     }
 
-    /// The same on the table `lock`.
+    /// Takes a write lock on every active replica and returns a record from the `lock` table.
     pub(super) async fn read_client_lock_for_update(&mut self, name: &str) -> Result<ClientLock, Abort> {
         self.write_lock(Key::Lock(name.into())).await?;
         Ok(self.replica.state().tables.lock(name))
     }
 
-    /// `mnesia:write/1`: takes effect with the commit.
+    /// Buffers a write that takes effect at commit, like `mnesia:write/1`.
     pub(super) fn write(&mut self, write: Write) {
         self.writes.push(write);
     }
@@ -92,14 +93,15 @@ impl Activity {
         }
         self.is_local = false;
         let replies = self.replica.call_each(&copies, &Request::Lock(self.tid.clone(), mode)).await;
-        // A copy that was loaded meanwhile has not granted anything.
+        // A replica that became active in the meantime has not granted the lock, so the active set must be unchanged.
         let is_locked = replies.iter().all(|reply| matches!(reply, Some(Reply::Granted)));
         if is_locked && copies == self.replica.active_replicas() { Ok(()) } else { Err(Abort::Restart) }
     }
 }
 
 impl Replica {
-    /// Asks a copy, also this node's own. A node that does not run, or takes this one for dead, is lost to it, too.
+    /// Sends a request to a replica, which may be the local replica. Returns `None` if there is no reply. A peer that
+    /// is not running or has marked this node as down is marked as down in turn.
     pub(super) async fn call(&self, peer: &Arc<str>, incarnation: u64, request: Request) -> Option<Reply> {
         if *peer == self.node_id {
             return Some(self.handle_request(peer, request).await);
@@ -113,12 +115,12 @@ impl Replica {
         }
     }
 
-    /// Asks these copies at once; the answers in their order.
+    /// Sends a request to the given replicas concurrently and returns the replies in the same order.
     pub(super) async fn call_each(&self, copies: &ActiveReplicas, request: &Request) -> Vec<Option<Reply>> {
         join_all(copies.iter().map(|(name, incarnation)| self.call(name, *incarnation, request.clone()))).await
     }
 
-    /// Asks all active copies, and again until those that are still active have all answered.
+    /// Sends a request to all active replicas, and retries until every replica that is still active has replied.
     pub(super) async fn call_all_active(&self, request: &Request) -> Vec<Reply> {
         loop {
             let copies = self.active_replicas();
@@ -130,7 +132,7 @@ impl Replica {
         }
     }
 
-    /// With the table option `majority` nothing is updated where fewer copies are active.
+    /// Aborts if the `majority` table option is set and the active replicas are not a majority.
     fn check_majority(&self) -> Result<(), Abort> {
         let active_count = self.state().copies.len();
         if self.rules.majority && active_count < self.majority {
@@ -139,7 +141,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Runs the function of a command as a transaction, again and again until it is committed or there is no time left.
+    /// Runs a command's function as a transaction, and restarts it until it commits or times out.
     async fn run_transaction(&self, command: &Command) -> Result<Outcome, Unavailable> {
         let (tid, deadline) = (self.begin(), Instant::now() + TRANSACTION_TIMEOUT);
         let (replica, writes) = (self.clone(), Vec::new());
@@ -170,7 +172,7 @@ impl Replica {
         result
     }
 
-    /// Gives back the locks of a transaction, on other copies if it has any there.
+    /// Releases a transaction's locks on the local replica and, unless `is_local` is set, on all other replicas.
     async fn release_everywhere(&self, tid: &Tid, is_local: bool) {
         self.release(tid);
         if !is_local {
@@ -178,7 +180,8 @@ impl Replica {
         }
     }
 
-    /// Mnesia's commit for tables that have the same copies: ask, commit, and wait for all.
+    /// Runs Mnesia's commit protocol for tables with identical replica sets: collect votes, send the commit, and wait
+    /// for all replicas.
     async fn commit(&self, tid: &Tid, writes: &[Write]) -> Result<(), Abort> {
         if writes.is_empty() {
             return Ok(());
@@ -190,11 +193,12 @@ impl Replica {
             return Err(Abort::Restart);
         }
         self.commit_everywhere(tid, writes).await;
-        // What fewer copies have may be gone when the others are back.
+        // If the majority was lost during the commit, the commit may be discarded when the other nodes return.
         self.check_majority().map_err(|_| Abort::Reason(Unavailable::MayTakeEffect("no_majority has it".into())))
     }
 
-    /// Has every active copy carry out a commit. Those that are taken for dead meanwhile are left out, and all others know that.
+    /// Applies a commit on every active replica. Replicas that are marked as down in the meantime are excluded, and the
+    /// retried request notifies the remaining replicas of this.
     async fn commit_everywhere(&self, tid: &Tid, writes: &[Write]) {
         loop {
             let copies = self.active_replicas();
@@ -211,7 +215,8 @@ impl Replica {
         }
     }
 
-    /// `mnesia:dirty_update_counter/2` in a `sync_dirty` activity: every active copy counts for itself, and nothing is locked.
+    /// Increments a link's redirect count, like `mnesia:dirty_update_counter/2` in a `sync_dirty` activity. Each active
+    /// replica increments its own counter, and no record is locked.
     async fn count_redirect(&self, code: &str) {
         let tid = self.begin();
         while !matches!(self.lock(&tid, &Mode::Dirty).await, Reply::Granted) {
@@ -241,18 +246,19 @@ impl Replica {
 }
 
 impl Execute for Replica {
-    /// Runs to its end whatever becomes of the client: a coordinator that stopped halfway would keep its locks.
+    /// Runs the command in a separate task, so that it finishes even if the client disconnects. A coordinator that
+    /// stopped halfway would keep its locks.
     async fn execute(&self, command: Command) -> Result<Outcome, Unavailable> {
         let (sender, receiver) = oneshot::channel();
         let this = self.clone();
         spawn(async move {
-            // The client may have gone.
+            // The client may have disconnected.
             let _send_result = sender.send(this.run(&command).await);
         });
         receiver.await.unwrap_or_else(|_| Err(Unavailable::MayTakeEffect("the coordinator ended".into())))
     }
 
-    /// `mnesia:dirty_read/1`.
+    /// Reads the redirect count without a lock, like `mnesia:dirty_read/1`.
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
         if !self.is_running() {
             return Err(Unavailable::NoEffect(NOT_LOADED.into()));

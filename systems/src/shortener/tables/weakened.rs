@@ -1,4 +1,4 @@
-//! Weakened variants of `tables`: each leaves one rule out, and claims what it can't hold any more.
+//! Buggy variants of `tables`. Each variant disables one rule but still claims linearizability.
 
 use super::{CRASH_ONLY_NEMESES, DEFAULT_RULES, Rule, Rules, TABLES, start};
 use crate::system::description::{
@@ -12,7 +12,8 @@ const fn without(rule: Rule) -> Rules {
     Rules { disabled_rule: Some(rule), ..DEFAULT_RULES }
 }
 
-/// Weakened: whoever starts first decides what is in the tables.
+/// A buggy variant in which the first node to start determines the contents of the tables, even if its replica is
+/// outdated.
 pub const TABLES_FORCE_LOAD: System = System {
     name: "tables-force-load",
     about: "`tables`, but a starting node force-loads its own tables after half a second (force_load_table)",
@@ -39,7 +40,7 @@ pub const TABLES_FORCE_LOAD: System = System {
     ..TABLES
 };
 
-/// Weakened: a read may come between two copies of one commit.
+/// A buggy variant in which reads take no locks, so a read can observe a partially applied commit.
 pub const TABLES_DIRTY_READ: System = System {
     name: "tables-dirty-read",
     about: "`tables`, but reads take no locks (dirty_read)",
@@ -72,7 +73,7 @@ pub const TABLES_DIRTY_READ: System = System {
     ..TABLES
 };
 
-/// Weakened: two nodes write one record at the same time.
+/// A buggy variant in which two nodes can write the same record concurrently.
 pub const TABLES_LOCAL_LOCK: System = System {
     name: "tables-local-lock",
     about: "`tables`, but a write locks only the local replica",
@@ -97,7 +98,7 @@ pub const TABLES_LOCAL_LOCK: System = System {
     ..TABLES
 };
 
-/// Weakened: the log is written when the operating system likes.
+/// A buggy variant that never syncs commits and leaves flushing the log to the operating system.
 pub const TABLES_NO_SYNC: System = System {
     name: "tables-no-sync",
     about: "`tables` without fsync on commit, like `mnesia:transaction/1` without `sync_log/0`",
@@ -120,7 +121,7 @@ pub const TABLES_NO_SYNC: System = System {
     ..TABLES
 };
 
-/// Weakened: a node that starts shows what it had when it went down.
+/// A buggy variant in which a starting node serves the outdated data from its own disk.
 pub const TABLES_EARLY_START: System = System {
     name: "tables-early-start",
     about: "`tables`, but a restarted node serves reads before it has loaded the latest tables",

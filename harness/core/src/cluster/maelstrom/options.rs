@@ -1,4 +1,5 @@
-//! What is run, as the plan holds it and as a cluster's file may say it. The names and the defaults are those of Maelstrom's options.
+//! The options of a Maelstrom test, as stored in a plan or a config file. The names and defaults match Maelstrom's own
+//! options.
 
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ pub use super::topology::Topology;
 use crate::cluster::ProgramCluster;
 use crate::cluster::template::{NodeContext, Template};
 
-/// What the clients do.
+/// The Maelstrom workload to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
@@ -38,7 +39,7 @@ pub enum Kind {
     Kafka,
 }
 
-/// How the latencies of messages are spread.
+/// The distribution of message latencies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum Spread {
@@ -51,43 +52,43 @@ pub enum Spread {
     Exponential,
 }
 
-/// Nodes that speak Maelstrom's protocol, and what their clients do.
+/// The options for testing nodes that implement the Maelstrom protocol.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Maelstrom {
-    /// What the clients do.
+    /// The workload that the clients run.
     pub workload: Kind,
     /// The mean latency between nodes, in milliseconds.
     #[serde(default)]
     pub latency_ms: u64,
-    /// How latencies are spread.
+    /// The distribution of message latencies.
     #[serde(default)]
     pub latency_dist: Spread,
-    /// Which nodes are neighbours, for `broadcast`.
+    /// The topology that determines each node's neighbors in the `broadcast` workload.
     #[serde(default)]
     pub topology: Topology,
-    /// How many of a million requests must be answered with success.
+    /// The minimum fraction of requests that must succeed, in parts per million.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub availability_ppm: Option<u32>,
-    /// The levels of isolation that transactions are held to.
+    /// The isolation levels that transactions are checked against.
     #[serde(default = "strict")]
     pub consistency_models: Vec<String>,
-    /// How many keys are in use at a time, for transactions and logs.
+    /// The number of keys in use at a time, in the transaction and Kafka workloads.
     #[serde(default = "ten")]
     pub key_count: usize,
-    /// How many operations a transaction has at most.
+    /// The maximum number of operations in a transaction.
     #[serde(default = "four")]
     pub max_txn_length: usize,
-    /// How often a key is written before another takes its place, for transactions and logs.
+    /// The number of writes after which a key is replaced by a new key, in the transaction and Kafka workloads.
     #[serde(default = "sixteen")]
     pub max_writes_per_key: usize,
-    /// How long it is from one event of a fault to the next on average.
+    /// The mean time between fault events, in milliseconds.
     #[serde(default = "ten_seconds")]
     pub nemesis_interval_ms: u64,
-    /// Whether each node logs what it sends.
+    /// Whether to log every message that a node sends.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub log_net_send: bool,
-    /// Whether each node logs what it receives.
+    /// Whether to log every message that a node receives.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub log_net_recv: bool,
 }
@@ -112,36 +113,38 @@ fn ten_seconds() -> u64 {
     10_000
 }
 
-/// The usual interval between faults, which the nemeses of netsplit's own are drawn for.
+/// The default interval between faults, which netsplit's built-in nemeses are tuned for.
 const DEFAULT_INTERVAL_MS: u64 = 10_000;
 
-/// Between nodes a message is late by up to this, so that the next one may overtake it: the network promises no order.
+/// The maximum random extra delay for a message between nodes. The jitter can reorder messages, because the network
+/// does not guarantee ordering.
 const JITTER_MS: u64 = 10;
 
-/// So many requests of a client fit into a second of the usual steps.
+/// The maximum number of requests per second that one client can make with the default tick length.
 const MAX_RATE_PER_CLIENT: u64 = 30;
 
-/// What a link between nodes takes at least: a usual step of the simulation.
+/// The minimum latency of a link between nodes, which equals the default tick length.
 const MIN_LATENCY_MS: u64 = 5;
 
-/// The fault families that its nodes have to live with: the network may do anything but double or damage a message, and no node stops.
+/// The fault families that Maelstrom nodes must tolerate. The network never duplicates or corrupts a message, and nodes
+/// never crash.
 pub const TOLERATED_FAMILIES: &[&str] =
     &["none", "partition", "one-way", "flapping", "slow", "loss", "reordering", "pause"];
 
 impl Kind {
-    /// Whether what its clients see at the end counts, when nodes have had time to agree.
+    /// Returns whether the workload is checked by final reads, after the nodes have had time to converge.
     pub fn converges(self) -> bool {
         matches!(self, Kind::Broadcast | Kind::GSet | Kind::GCounter | Kind::PnCounter | Kind::Kafka)
     }
 
-    /// How long the nodes have for that.
+    /// Returns the time that nodes are given to converge before the final reads.
     pub fn quiet_period(self) -> Duration {
         Duration::from_secs(if self.converges() { 10 } else { 0 })
     }
 }
 
 impl Maelstrom {
-    /// These clients, and all else as usual.
+    /// Creates the default options for `workload`.
     pub fn new(workload: Kind) -> Maelstrom {
         Maelstrom {
             workload,
@@ -167,7 +170,7 @@ impl Maelstrom {
         serde_json::from_value(cluster).expect("only `command` is required")
     }
 
-    /// What the nodes promise.
+    /// Returns the consistency level that the nodes must provide.
     pub fn level(&self) -> Level {
         let strict = strict();
         match self.workload {
@@ -177,15 +180,16 @@ impl Maelstrom {
         }
     }
 
-    /// The step of a simulation whose clients ask often.
+    /// The tick length for runs with a high request rate.
     pub const SHORT_TICK_MS: u64 = 1;
 
-    /// The step of the simulation: shorter where clients ask so often that they would wait for it.
+    /// Returns the tick length. A shorter tick is used if the request rate is so high that the default tick would
+    /// throttle the clients.
     pub fn tick_ms(rate: u32, clients: usize) -> u64 {
         if u64::from(rate) > MAX_RATE_PER_CLIENT * clients as u64 { Self::SHORT_TICK_MS } else { MIN_LATENCY_MS }
     }
 
-    /// How long a client waits for an answer.
+    /// Returns the client's request timeout.
     pub fn deadline(&self) -> Duration {
         match self.workload {
             Kind::LinKv => Duration::from_millis((10 * self.latency_ms).max(1000)),
@@ -193,7 +197,7 @@ impl Maelstrom {
         }
     }
 
-    /// What the link between two nodes takes.
+    /// Returns the base latency of a link between two nodes.
     pub fn link_ms(&self) -> u64 {
         match self.latency_dist {
             Spread::Constant => self.latency_ms.next_multiple_of(MIN_LATENCY_MS).max(MIN_LATENCY_MS),
@@ -201,13 +205,13 @@ impl Maelstrom {
         }
     }
 
-    /// How long the healthy times between faults are, in thousandths of the usual.
+    /// Returns the length of the healthy periods between faults, in thousandths of the default length.
     pub fn calm_permille(&self) -> u32 {
         u32::try_from(self.nemesis_interval_ms * 1000 / DEFAULT_INTERVAL_MS).unwrap_or(u32::MAX)
     }
 
-    /// How long a message waits before it enters its link: what the link itself does not take. `to_node` is false for services, whose
-    /// links take the least.
+    /// Returns a random delay to apply before a message enters its link, which is the sampled latency minus the link's
+    /// base latency. `to_node` is false for services, whose links have the minimum latency.
     pub fn sample_send_delay(&self, rng: &mut ChaCha8Rng, to_node: bool) -> Duration {
         let mean_us = self.latency_ms * 1000;
         let latency_us = match self.latency_dist {
@@ -222,8 +226,10 @@ impl Maelstrom {
     }
 }
 
-/// A number of this mean, at most ten times as large, without a logarithm, which not every machine computes alike: the number of
-/// hundredths of the mean that pass before something of that chance happens.
+/// Samples an approximately exponential value with the given mean, capped at ten times the mean.
+///
+/// Logarithms are not reproducible across machines. Instead, this function counts steps of `mean / 100` until an event
+/// with probability 1/100 occurs.
 fn sample_exponential(rng: &mut ChaCha8Rng, mean: u64) -> u64 {
     let hundredths = (0..1000).take_while(|_| !rng.random_ratio(1, 100)).count() as u64;
     mean * hundredths / 100

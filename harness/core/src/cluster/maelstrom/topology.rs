@@ -1,10 +1,11 @@
-//! Which nodes are neighbours, as the `topology` message of `broadcast` tells them. Shapes of Maelstrom's `workload/broadcast.clj`.
+//! Computes the neighbors of each node for the `topology` message of the `broadcast` workload. The shapes follow
+//! Maelstrom's `workload/broadcast.clj`.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// A shape.
+/// The shape of the neighbor graph.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum Topology {
@@ -26,7 +27,7 @@ pub enum Topology {
 }
 
 impl Topology {
-    /// The neighbours of each node.
+    /// Returns the neighbors of each node.
     pub fn neighbors<'n>(self, nodes: &[&'n str]) -> BTreeMap<&'n str, Vec<&'n str>> {
         let count = nodes.len();
         let side = (1..=count).find(|side| side * side >= count).unwrap_or(1);

@@ -1,4 +1,4 @@
-//! What kinds of faults there are, and the fields of each: asked of serde, which must know.
+//! Discovers the fault kinds and their fields by querying the serde implementation of `Fault`.
 
 use std::fmt;
 
@@ -8,7 +8,7 @@ use serde::de::value::MapDeserializer;
 
 use crate::unknown::resolve_fault_alias;
 
-/// The names of all kinds.
+/// Returns the names of all fault kinds.
 pub(super) fn kinds() -> &'static [&'static str] {
     expected_names(&[("fault", "?")])
 }
@@ -17,7 +17,7 @@ pub(super) fn kinds() -> &'static [&'static str] {
 const NEMESIS_TO_KIND: [(&str, &str); 4] =
     [("partition", "cut"), ("flapping", "flap"), ("bandwidth", "throttle"), ("bit-flip", "flip-bit")];
 
-/// Returns the kind of fault that a name or an alias stands for.
+/// Returns the fault kind that a name or an alias refers to.
 pub(super) fn resolve_kind(name: &str) -> Option<&'static str> {
     let name = resolve_fault_alias(name);
     let name = NEMESIS_TO_KIND.iter().find(|(nemesis, _)| *nemesis == name).map_or(name, |(_, kind)| kind);
@@ -35,23 +35,24 @@ pub(super) fn is_field(key: &str) -> bool {
     all_fields.any(|field| field.strip_suffix(super::MS_SUFFIX).unwrap_or(field) == key)
 }
 
-/// The names of the fields of a kind.
+/// Returns the field names of a fault kind.
 pub(super) fn fields(kind: &str) -> &'static [&'static str] {
     expected_names(&[("fault", kind), ("?", "")])
 }
 
-/// The field of a kind that is written beside its name.
+/// Returns the field whose value is written under the kind's own name, as in `crash = ["n1"]`.
 pub(super) fn main_field(kind: &str) -> Option<&'static str> {
     super::HOST_FIELDS.into_iter().find(|field| fields(kind).contains(field))
 }
 
-/// What is expected in the place of the first thing that is not.
+/// Deserializes a deliberately invalid fault, and returns the names that serde expected in place of the first unknown
+/// name.
 fn expected_names(fault: &[(&str, &str)]) -> &'static [&'static str] {
     let result = Fault::deserialize(MapDeserializer::new(fault.iter().copied()));
     result.err().map_or(&[], |ExpectedNames(names)| names)
 }
 
-/// An error that remembers which names would have been right.
+/// A deserialization error that captures the names that serde expected.
 #[derive(Debug)]
 struct ExpectedNames(&'static [&'static str]);
 

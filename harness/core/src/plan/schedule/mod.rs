@@ -1,4 +1,4 @@
-//! Schedules as a person writes them: a TOML file with one table a fault.
+//! Hand-written fault schedules. A schedule is a TOML file with one table per fault.
 //!
 //! ```toml
 //! [[fault]]
@@ -8,12 +8,12 @@
 //! kind = "drop"
 //! ```
 //!
-//! Disks that are slower than the others break nothing, but another run comes of them: `[disks]` says how long a sync takes there.
+//! Slow disks are not faults, but they change the run. The `[disks]` table sets the fsync latency of each slow disk.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | `kinds` | the kinds of faults and their fields, as serde knows them: a new kind needs no line here |
-//! | `write`, `read` | to a file and back |
+//! | `kinds` | Obtains the fault kinds and their fields from serde, so a new kind needs no change here |
+//! | `write`, `read` | Serialize and parse schedule files |
 
 mod kinds;
 mod read;
@@ -30,20 +30,21 @@ pub use crate::compat::in_plan_schedule::*;
 pub use read::{ScheduleError, read};
 pub use write::write;
 
-/// What a file says of a run.
+/// The contents of a schedule file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleFile {
-    /// The faults.
+    /// The fault schedule.
     pub schedule: Schedule,
-    /// How long a sync takes on nodes whose disks are slower than usual, in milliseconds.
+    /// The fsync latency of each node whose disk is slower than the default, in milliseconds.
     pub syncs_ms: BTreeMap<String, u64>,
 }
 
-/// The table of [`ScheduleFile::syncs_ms`].
+/// The name of the TOML table that holds [`ScheduleFile::syncs_ms`].
 const DISKS_TABLE: &str = "disks";
 
-/// Fields of faults that hold names of hosts. The first that a fault has is written beside its name: `crash = ["n1"]`.
+/// The fault fields that contain host names. The first of these that a fault has is written under the fault's name, as
+/// in `crash = ["n1"]`.
 const HOST_FIELDS: [&str; 5] = ["sides", "links", "hosts", "from", "to"];
 
-/// Fields that end so are written as durations, without it.
+/// The suffix of fields that are written as durations. The suffix is omitted in the file.
 const MS_SUFFIX: &str = "_ms";

@@ -1,4 +1,4 @@
-//! A file as a schedule. What is wrong with it is reported with its line and what to do.
+//! Parses a schedule file. Each error includes a line number and a suggested fix.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -15,18 +15,18 @@ use super::{DISKS_TABLE, HOST_FIELDS, MS_SUFFIX, ScheduleFile};
 use crate::unknown::{NameError, did_you_mean, explain_toml_error, unknown_name_message};
 use crate::untrusted;
 
-/// What is wrong with a file, and in which line.
+/// An error in a schedule file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}: {reason}")]
 pub struct ScheduleError {
-    /// Counted from one.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// What, and what to do.
+    /// A description of the problem and how to fix it.
     pub reason: String,
 }
 
-/// Reads the file `text` for the hosts of `cluster` and a main phase of `length`. The steps are numbered in the order of
-/// their beginnings.
+/// Parses the schedule file `text` for the hosts of `cluster` and a main phase of the given `length`. The steps are
+/// numbered in order of their start times.
 pub fn read(text: &str, cluster: &Cluster, length: Duration) -> Result<ScheduleFile, ScheduleError> {
     let reader = Parser { text, cluster, hosts: valid_target_names(cluster), length };
     let mut schedule_file = reader.parse_file()?;
@@ -37,20 +37,22 @@ pub fn read(text: &str, cluster: &Cluster, length: Duration) -> Result<ScheduleF
     Ok(schedule_file)
 }
 
-/// Every name that a fault may have: the hosts', and the words for whom a run shows.
+/// Returns every name that a fault can target: the host names, and roles such as `leader` that are resolved during the
+/// run.
 fn valid_target_names(cluster: &Cluster) -> Vec<String> {
     let mut names = cluster.hosts_with_clients();
     names.extend([LEADER, NEXT_LEADER, SENDER, RECEIVER].map(ToOwned::to_owned));
     names
 }
 
-/// The entry of a fault that waits for a sync.
+/// The key that delays a fault until a sync is in progress.
 const MID_SYNC_KEY: &str = "mid_sync";
 
-/// What a cut does with messages; they wait if nothing is said, as TCP has it.
+/// The key that specifies how a partition treats messages. By default, messages stall until the partition heals, as
+/// they do with TCP.
 const PARTITION_KIND_KEY: &str = "kind";
 
-/// What a fault of any kind can have.
+/// The keys that are valid for every kind of fault.
 const COMMON_KEYS: [&str; 3] = ["at", "for", MID_SYNC_KEY];
 
 struct Parser<'t> {
@@ -179,7 +181,7 @@ impl Parser<'_> {
         })
     }
 
-    /// The entries but its times, in serde's form of a fault.
+    /// Converts the entries, except for the common keys, to serde's representation of a fault and deserializes it.
     fn parse_fault(&self, table_span: &Range<usize>, entries: &[Entry<'_>]) -> Result<Fault, ScheduleError> {
         let kind = self.parse_kind(table_span, entries)?;
         let mut fault = Map::from_iter([("fault".to_owned(), json!(kind))]);
@@ -193,7 +195,7 @@ impl Parser<'_> {
                 fault.insert(ms_field, json!(to_millis(self.parse_duration(name, value)?)));
             } else if fields(kind).contains(&field) {
                 let value = self.to_json(value, HOST_FIELDS.contains(&field))?;
-                // One host needs no list around it.
+                // A single host does not need to be wrapped in a list.
                 let value = if HOST_FIELDS.contains(&field) && value.is_string() { json!([value]) } else { value };
                 fault.insert(field.to_owned(), value);
             } else if kinds().contains(name) {
@@ -226,7 +228,7 @@ impl Parser<'_> {
         })
     }
 
-    /// The kind is one of the names, or the value of `fault`.
+    /// Determines the fault kind, which is either the value of `fault` or one of the keys.
     fn parse_kind<'e>(&self, table_span: &Range<usize>, entries: &'e [Entry<'e>]) -> Result<&'e str, ScheduleError> {
         if let Some((_, value)) = find_entry(entries, "fault") {
             let kind = value.get_ref().as_str().unwrap_or_default();
@@ -249,7 +251,7 @@ impl Parser<'_> {
         self.error_at(span, unknown_name_message(("fault", "faults"), &sanitize_name(kind), kinds()))
     }
 
-    /// A value in JSON; where hosts are named, only hosts that there are.
+    /// Converts a TOML value to JSON. If `is_host_field` is true, every string must be a valid host name.
     fn to_json(&self, value: &Spanned<DeValue<'_>>, is_host_field: bool) -> Result<Value, ScheduleError> {
         Ok(match value.get_ref() {
             DeValue::String(name) if is_host_field && !self.hosts.iter().any(|host| host == name) => {
@@ -294,7 +296,7 @@ fn to_millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).expect("longer durations were rejected")
 }
 
-/// A name in the file, which may be anything.
+/// Escapes and truncates a name from the untrusted file for use in an error message.
 fn sanitize_name(name: &str) -> String {
     untrusted::sanitize(name, 80)
 }

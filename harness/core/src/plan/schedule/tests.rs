@@ -1,3 +1,5 @@
+//! Tests for parsing and writing schedule files.
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -16,7 +18,7 @@ fn cluster() -> Cluster {
 
 const LENGTH: Duration = Duration::from_secs(30);
 
-/// Line and reason of what is wrong with `text`.
+/// Returns the line number and the message of the error for the invalid schedule `text`.
 fn parse_error(text: &str) -> (usize, String) {
     let error = read(text, &cluster(), LENGTH).expect_err("the schedule is invalid");
     (error.line, error.reason)
@@ -162,7 +164,7 @@ fn interleave_fault_round_trips() {
 proptest! {
     #[test]
     fn generated_schedules_round_trip(seed in any::<u64>()) {
-        // Every second one: all names together are longer than a plan's may be.
+        // Use only every second nemesis, because all names together would exceed the length limit of a plan.
         let rust_node_nemeses = NEMESES.iter().filter(|nemesis| nemesis.name != INTERLEAVE.name);
         let every_second = rust_node_nemeses.skip((seed % 2) as usize).step_by(2);
         let nemesis = every_second.map(|nemesis| nemesis.name).collect::<Vec<_>>().join(",");

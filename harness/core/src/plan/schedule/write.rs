@@ -1,4 +1,4 @@
-//! A schedule as a file.
+//! Serializes a schedule to TOML.
 
 use std::fmt::Write;
 use std::time::Duration;
@@ -8,7 +8,8 @@ use serde_json::{Map, Value};
 use super::kinds::main_field;
 use super::{DISKS_TABLE, MS_SUFFIX, ScheduleFile};
 
-/// The file of a schedule; [`read`](super::read) gives the same back, its faults numbered in the order of the file.
+/// Serializes a schedule to TOML. [`read`](super::read) parses the output into the same schedule, with the faults
+/// numbered in file order.
 pub fn write(schedule_file: &ScheduleFile) -> String {
     let mut file = String::new();
     if !schedule_file.syncs_ms.is_empty() {

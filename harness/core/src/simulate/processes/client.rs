@@ -1,7 +1,9 @@
-//! Clients that are programs: each reads operations and writes answers, and reaches the nodes over the simulated network.
+//! Clients that are external programs. Each program reads operations, writes responses, and reaches the nodes over the
+//! simulated network.
 //!
-//! One that has not answered by its deadline is killed, and the next operation starts it anew: a late answer must not be
-//! taken for the answer to the next, and a program may still wait on a connection that is dead.
+//! A program that does not respond before its timeout is killed, and the next operation restarts it. This prevents a
+//! late response from being attributed to the next operation, and recovers a program that is blocked on a dead
+//! connection.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -24,16 +26,17 @@ use crate::plan::CLIENTS;
 use crate::plan::case::Case;
 use crate::program_output::{LineBuffer, MAX_LINE_BYTES};
 
-/// How long a lock is held where the file does not say.
+/// The time for which a client holds a lock, unless the config file overrides it.
 const DEFAULT_LOCK_HOLD: Duration = Duration::from_millis(100);
 
-/// A drain may take so many times the deadline at its first try: what one has taken that is given up is gone.
+/// The factor by which the timeout of a `drain` exceeds the normal timeout, even on the first attempt. An abandoned
+/// drain loses the elements that it has already removed.
 const DRAIN_TIMEOUT_FACTOR: u32 = 10;
 
-/// A client with its program.
+/// A client that delegates its operations to an external program.
 struct ProgramClient {
     programs: Programs,
-    /// The number of the program among all nodes.
+    /// The index of the client program in the list of nodes.
     node: usize,
     net: Net,
     workload: &'static str,
@@ -46,20 +49,20 @@ struct ProgramClient {
     responder: Option<Arc<str>>,
 }
 
-/// A program that runs.
+/// A running client program.
 struct ClientProcess {
     stdout_rx: UnboundedReceiver<Vec<u8>>,
     buffer: LineBuffer,
-    /// The complete lines that it printed after its last response.
+    /// The complete lines that the program printed after its last response.
     lines: VecDeque<Vec<u8>>,
-    /// Its last operation, if that acquired a lock.
+    /// The program's last operation, if that operation acquired a lock.
     held_lock: Option<Op>,
-    /// Does what its host has to do for it, and ends with it.
+    /// The task that serves the program's host. It finishes when the program exits.
     host_task: JoinHandle<Result<(), String>>,
 }
 
 impl Programs {
-    /// The client of this number, if the clients of `case` are programs.
+    /// Returns the client with index `client_index`, or `None` if the clients of `case` are not programs.
     pub(crate) fn client(&self, case: &Case, client_index: usize, net: &Net) -> Option<Box<dyn Client>> {
         let node = self.find(CLIENTS)? + client_index;
         let deadline = Duration::from_millis(case.deadline_ms);
@@ -82,11 +85,13 @@ impl Programs {
     }
 }
 
-/// So many programs may end at an operation that no client has ever answered. One ends because its node is down; all do because they
-/// don't know the operation, and would be started again for each of thousands.
+/// The number of client program exits on an operation that has never received a response, at which the run is aborted.
+///
+/// A single exit can be caused by a node that is down. Repeated exits mean that the program does not support the
+/// operation, and would be restarted thousands of times.
 const MAX_EXITS_PER_OPERATION: u32 = 20;
 
-/// What clients have answered, by the names of operations, and how many ended at each of the others.
+/// Tracks which operation types client programs have responded to, and how many programs exited on each type.
 #[derive(Default)]
 pub(super) struct ResponseTracker {
     responded_ops: BTreeSet<String>,
@@ -100,7 +105,8 @@ impl ResponseTracker {
         }
     }
 
-    /// A client has ended at `f`; if no client can do that, which it says.
+    /// Records that a client program exited during operation `f`. Returns an error message if the programs appear
+    /// unable to perform the operation.
     fn record_exit(&mut self, f: &str) -> Option<String> {
         if self.responded_ops.is_empty() {
             return Some("a client program exited before any client had responded".into());
@@ -116,7 +122,8 @@ impl ResponseTracker {
 impl Client for ProgramClient {
     fn wait_longer(&mut self, deadline: Duration) {
         self.deadline = deadline;
-        // A final read has failed. A program that clings to a dead connection must not make its node look stuck.
+        // A final read has failed. Restart the program after errors, so that a dead connection does not make its node
+        // appear stuck.
         self.restarts_after_info = true;
     }
 
@@ -136,7 +143,7 @@ impl Client for ProgramClient {
 
     fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         async move {
-            // One that ended after its last answer is started again.
+            // Restart the program if it exited after its last response.
             let process = self.process.take().filter(|process| !process.host_task.is_finished());
             let mut process = process.unwrap_or_else(|| self.start());
             self.responder = None;
@@ -172,7 +179,8 @@ impl Client for ProgramClient {
 }
 
 impl ProgramClient {
-    /// Whether its program holds what `release` gives back. One that has ended holds nothing.
+    /// Returns whether the program holds the lock that `release` would release. A program that has exited holds no
+    /// lock.
     fn holds_lock(&self, release: &Op) -> bool {
         let process = self.process.as_ref().filter(|process| !process.host_task.is_finished());
         process.and_then(|process| process.held_lock.as_ref()).is_some_and(|acquire| acquire.args == release.args)
@@ -193,7 +201,7 @@ impl ProgramClient {
         }
     }
 
-    /// The line that answers `op`.
+    /// Sends `op` to the program and returns the response line.
     async fn request(&self, process: &mut ClientProcess, node: &Arc<str>, op: &Op) -> Result<String, String> {
         self.programs.write_request(self.node, node, self.port, op);
         // Unread output keeps counting, so that unsolicited lines cannot pile up.
@@ -216,7 +224,7 @@ impl ProgramClient {
         }
     }
 
-    /// Ends a program of which nobody knows what it does.
+    /// Kills a program whose state is unknown, and returns an indefinite error.
     fn abandon(&self, process: &ClientProcess, reason: String) -> CallError {
         process.host_task.abort();
         self.programs.kill(self.node);
@@ -225,7 +233,7 @@ impl ProgramClient {
 }
 
 impl Programs {
-    /// The node of this name or address, with a port or without.
+    /// Returns the node with the given name or address. A port suffix is ignored.
     fn resolve_node(&self, name_or_address: &str) -> Option<Arc<str>> {
         let (state, host) = (self.0.borrow(), name_or_address.split(':').next()?);
         let mut nodes = state.nodes.iter().filter(|node| node.name != CLIENTS);

@@ -1,4 +1,4 @@
-//! Carries the bytes of one connection between a program and a client of the simulation's own, both ways.
+//! Forwards bytes in both directions between a real program and a simulated client.
 
 use std::cell::Cell;
 use std::net::{Ipv4Addr, SocketAddrV4};
@@ -13,56 +13,59 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 use super::engine::{Programs, State};
 use crate::cluster::node_program::CLIENTS_ADDRESS;
 
-/// A connection that a client opened, as its program sees it.
+/// A connection that a simulated client opened to a program.
 pub(super) struct Connection {
-    /// The node of the program.
+    /// The index of the node that runs the program.
     pub(super) node: usize,
     /// The host at the other end.
     pub(super) peer: Arc<str>,
-    /// To the task that carries its bytes.
+    /// The channel to the task that forwards the connection's bytes.
     pub(super) events_tx: UnboundedSender<ConnectionEvent>,
 }
 
-/// What the task that carries a connection is sent.
+/// An event for the task that forwards a connection.
 #[derive(Debug)]
 pub(super) enum ConnectionEvent {
-    /// The program sent this.
+    /// The program sent these bytes.
     Bytes(Vec<u8>),
-    /// It will send no more.
+    /// The program shut down its sending side.
     Finish,
-    /// It broke the connection.
+    /// The program reset the connection.
     Reset,
-    /// The network has lost the connection.
+    /// The network lost the connection.
     Lost,
 }
 
-/// Why a connection is over.
+/// The reason that a connection ended.
 enum CloseReason {
-    /// Both sides have finished.
+    /// Both sides shut down cleanly.
     Closed,
-    /// The program broke it.
+    /// The program reset the connection.
     ResetByProgram,
-    /// The other side or the network broke it.
+    /// The peer or the network broke the connection.
     Broken,
 }
 
-/// The largest segment.
+/// The maximum size of a segment.
 const MAX_SEGMENT_BYTES: usize = 64 << 10;
 
-/// A program that has not read so much yet gets no more. Its peer will wait when the network is full, too.
+/// The maximum amount of unread data for a program. Above this limit, delivery pauses, and the peer blocks once the
+/// network buffers are also full.
 const MAX_UNREAD_BYTES: usize = 1 << 20;
 
-/// How often it looks whether the program has read.
+/// The interval for checking whether the program has read its pending data.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// The first port of connections that come in. Programs take theirs from 32768 on, and the engine knows a connection by its address.
+/// The first source port for incoming connections. Programs use ports from 32768 upward, and the ranges must not
+/// overlap because the engine identifies a connection by its address.
 const FIRST_INCOMING_PORT: u16 = 10_000;
 
-/// The first port of the simulated network's.
+/// The first ephemeral port of the simulated network.
 const FIRST_SIMULATED_PORT: u16 = 49_152;
 
 impl Programs {
-    /// Brings a connection that came in on `port` to the program, if it takes one there now.
+    /// Passes an incoming connection on `port` to the program. Fails if the program is not currently accepting
+    /// connections on that port.
     pub(super) fn accept_connection(
         &self,
         node: usize,
@@ -75,7 +78,7 @@ impl Programs {
         let from = SocketAddrV4::new(address, FIRST_INCOMING_PORT + stream.port().saturating_sub(FIRST_SIMULATED_PORT));
         let id = state.nodes[node].id;
         let end = match state.engine.dial(id, port, from) {
-            // Clients also reach a program that listens on its loopback alone.
+            // Clients can also reach a program that listens only on its loopback address.
             Err(Refusal::Refused) => {
                 state.engine.dial(id, port, SocketAddrV4::new(Ipv4Addr::LOCALHOST, from.port()))?
             }
@@ -85,19 +88,20 @@ impl Programs {
         Ok((end, state.register_connection(end, node, peer.clone())))
     }
 
-    /// The connections between these hosts are dead: what was lost on them is never sent again. Their programs learn it.
+    /// Breaks the connections between two hosts and notifies their programs. Data that was lost on these connections is
+    /// never retransmitted.
     pub(crate) fn lose_connections(&self, a: &str, b: &str) {
         let State { connections, nodes, .. } = &*self.0.borrow();
         for connection in connections.values() {
             let ends = [nodes[connection.node].name.as_str(), &connection.peer];
             if ends == [a, b] || ends == [b, a] {
-                // It fails when the connection has just ended.
+                // Sending fails only if the connection has just ended.
                 let _ = connection.events_tx.send(ConnectionEvent::Lost);
             }
         }
     }
 
-    /// Carries bytes until both sides have finished, or one has broken the connection.
+    /// Forwards bytes until both sides have shut down or one side breaks the connection.
     pub(super) async fn forward_connection(self, end: End, stream: Stream, events: UnboundedReceiver<ConnectionEvent>) {
         let (reader, writer) = tokio::io::split(stream);
         let open_halves = Cell::new(2);
@@ -114,7 +118,7 @@ impl Programs {
         }
     }
 
-    /// From the client to the program.
+    /// Forwards bytes from the client to the program.
     async fn forward_to_program(
         &self,
         end: End,
@@ -136,7 +140,8 @@ impl Programs {
         }
     }
 
-    /// From the program to the client. It goes on when the program has finished: it may still break the connection.
+    /// Forwards bytes from the program to the client. This continues after the program shuts down its side, because the
+    /// program may still reset the connection.
     async fn forward_to_client(
         &self,
         end: End,
@@ -164,7 +169,7 @@ impl Programs {
     }
 }
 
-/// One of the two directions is over, and with the second one the connection.
+/// Marks one direction as closed. Returns `Closed` once both directions are closed.
 fn close_half(open_halves: &Cell<u8>) -> Result<(), CloseReason> {
     open_halves.set(open_halves.get() - 1);
     if open_halves.get() == 0 { Err(CloseReason::Closed) } else { Ok(()) }

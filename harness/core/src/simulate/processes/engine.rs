@@ -1,4 +1,4 @@
-//! The programs of a run: which they are, and how they go on with simulated time.
+//! Creates the real programs of a run, and advances them in step with simulated time.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,31 +33,32 @@ use crate::recording::Reading;
 use crate::recording::log::with_host;
 use crate::stdio_protocol::Protocol;
 
-/// The programs of a run; clones are the same.
+/// A shared handle to the real programs of a run.
 #[derive(Clone)]
 pub(crate) struct Programs(pub(super) Rc<RefCell<State>>);
 
-/// The fields are dropped in this order: the programs end before their folder is removed.
+/// The state behind [`Programs`]. Fields are dropped in declaration order, so the programs exit before their directory
+/// is removed.
 pub(super) struct State {
     pub(super) engine: Cluster,
     pub(super) nodes: Vec<Node>,
-    /// The connections of the simulation's own clients, by the program's end.
+    /// The connections from simulated clients, keyed by the program's endpoint.
     pub(super) connections: BTreeMap<End, Connection>,
-    /// What programs send to one another.
+    /// Transports the traffic between programs.
     pub(super) carrier: Carrier,
     pub(super) links: SimulatedLinks,
-    /// How the programs speak by their standard input and output, if they do.
+    /// The protocol that the programs use on their standard input and output, if any.
     pub(super) protocol: Option<Rc<dyn Protocol>>,
-    /// The port that clients ask.
+    /// The port that clients connect to.
     pub(super) port: u16,
-    /// What clients that are programs have answered.
+    /// The operation types that client programs have responded to.
     pub(super) client_responses: ResponseTracker,
-    /// What nodes have answered to the requests of `[monotonic]`.
+    /// The results of the `[monotonic]` requests.
     pub(super) readings: Vec<Reading>,
     copies: CopiedFiles,
     /// See [`crate::recording::Recording::statuses`].
     pub(super) statuses: BTreeMap<String, Vec<(Duration, i32)>>,
-    /// Why the run can't go on.
+    /// The error that stops the run, if any.
     error: Option<ProgramError>,
     pub(super) pace: PaceMonitor,
     /// Limits the output of all programs that netsplit has to buffer.
@@ -65,26 +66,26 @@ pub(super) struct State {
     _dir: RunDir,
 }
 
-/// A node with its program.
+/// A node and its program.
 pub(super) struct Node {
-    /// That of its host; all programs that are clients share one.
+    /// The name of the node's host. All client programs share one host name.
     pub(super) name: String,
     pub(super) address: Ipv4Addr,
     pub(super) id: netsplit_processes::NodeId,
     pub(super) program: Program,
-    /// What runs to its end before the first start.
+    /// A program that must run to completion before the node's first start.
     prepare: Option<Program>,
     pub(super) is_preparing: bool,
     files: BTreeMap<String, String>,
-    /// Its folder is as it was made: the files are missing.
+    /// Whether the node's directory is fresh, so that its initial files still have to be written.
     pub(super) is_new: bool,
-    /// How often its host has started a process.
+    /// The number of times that the host has started a process.
     pub(super) start_count: u64,
-    /// To the present process of its host.
+    /// The channel to the host's current task.
     commands_tx: Option<UnboundedSender<HostCommand>>,
-    /// To whoever reads what its program prints.
+    /// The channel to the reader of the program's standard output.
     pub(super) stdout_tx: Option<UnboundedSender<Vec<u8>>>,
-    /// Those that its program has listened on since it was started.
+    /// The ports that the program has listened on since it started.
     pub(super) ports: BTreeSet<u16>,
     pub(super) log: LogFile,
     pub(super) stdout: StdoutMeter,
@@ -92,7 +93,7 @@ pub(super) struct Node {
 }
 
 impl Programs {
-    /// The programs of `case`, none of them started; `None` if its nodes are none.
+    /// Creates the programs of `case` without starting them. Returns `None` if the case has no real programs.
     pub(crate) fn new(case: &Case, machines: &BTreeMap<String, Machine>) -> Result<Option<Programs>, ProgramError> {
         let size = RunParams {
             workload: case.workload,
@@ -174,53 +175,54 @@ impl Programs {
         Ok(Some(Programs(Rc::new(RefCell::new(state)))))
     }
 
-    /// The number of a node.
+    /// Returns the index of the node called `name`.
     pub(crate) fn find(&self, name: &str) -> Option<usize> {
         self.0.borrow().nodes.iter().position(|node| node.name == name)
     }
 
-    /// Adds to the standard input of a node's program.
+    /// Appends `bytes` to the standard input of a node's program.
     pub(crate) fn write_input(&self, node: usize, bytes: &[u8]) {
         let State { engine, nodes, .. } = &mut *self.0.borrow_mut();
         engine.write_input(nodes[node].id, bytes);
     }
 
-    /// Lets the programs run until `time`, after the hosts have. An `Err` ends the run: [`Programs::take_error`] has the reason.
+    /// Runs the programs until `time`, after the hosts have been stepped. An error ends the run, and
+    /// [`Programs::take_error`] returns its cause.
     pub(crate) fn advance_to(&self, time: Duration) -> Result<(), String> {
         let mut state = self.0.borrow_mut();
         if state.error.is_none()
             && let Err(error) = Engine::with_batched_runs(|| state.advance_to(time))
         {
-            // What the programs said last may tell why.
+            // Collect the programs' last output, because it may explain the error.
             state.nodes.iter_mut().for_each(|node| node.log.follow(&node.name));
             state.error = Some(floods::classify_error(error));
         }
         state.error.as_ref().map_or(Ok(()), |error| Err(error.to_string()))
     }
 
-    /// The files of this machine that they have read so far.
+    /// Returns the host files that the programs have read so far.
     pub(crate) fn files_read(&self) -> Vec<PathBuf> {
         self.0.borrow().engine.files_read()
     }
 
-    /// When and how they have ended by themselves.
+    /// Returns the time and status of each program that exited on its own, keyed by host.
     pub(crate) fn statuses(&self) -> BTreeMap<String, Vec<(Duration, i32)>> {
         self.0.borrow().statuses.clone()
     }
 
-    /// How often they have set a timer to each round time.
+    /// Returns how often the programs set a timer, keyed by its duration. Only round durations are counted.
     pub(crate) fn timers(&self) -> BTreeMap<Duration, u64> {
         self.0.borrow().engine.timers_set()
     }
 
-    /// Why the run could not go on, if that was the reason for its end.
+    /// Removes and returns the error that stopped the run, if any.
     pub(crate) fn take_error(&self) -> Option<ProgramError> {
         self.0.borrow_mut().error.take()
     }
 }
 
 impl Node {
-    /// A node by the name of its host, that of its folder, and its address.
+    /// Creates a node from its host name, directory name and address.
     fn new(
         engine: &mut Cluster,
         (name, dir_name, address): (&str, &str, Ipv4Addr),
@@ -254,13 +256,13 @@ impl Node {
         })
     }
 
-    /// With a program that is spoken with by its standard input and output.
+    /// Connects the program's standard input and output to netsplit.
     fn with_stdio(self) -> Node {
         Node { program: self.program.piped_stdio(), ..self }
     }
 }
 
-/// The program of a command, with its variables; `None` for an empty one.
+/// Builds the program for `command` with the given environment variables. Returns `None` if the command is empty.
 fn build_program(
     command: &[String],
     environment: &BTreeMap<String, String>,
@@ -272,7 +274,7 @@ fn build_program(
 }
 
 impl State {
-    /// Starts the program of a node, whose host does what the orders say.
+    /// Starts a node's program. Returns the receiver of the commands for the node's host task.
     pub(super) fn start(&mut self, node: usize) -> UnboundedReceiver<HostCommand> {
         let (commands_tx, commands_rx) = unbounded_channel();
         if let Err(error) = self.try_start(node) {
@@ -288,7 +290,7 @@ impl State {
         let Node { name, id, program, prepare, is_preparing, files, is_new, ports, .. } = &mut self.nodes[node];
         ports.clear();
         if std::mem::take(is_preparing) {
-            // It did not come to its end, and left half of what it makes.
+            // The preparation program was interrupted and may have left partial files, so start over with a new disk.
             self.engine.replace_disk(*id)?;
             *is_new = true;
         }
@@ -302,7 +304,8 @@ impl State {
         Ok(self.engine.start(*id, prepare.as_ref().unwrap_or(program))?)
     }
 
-    /// A program ended by itself. After the one that prepares a node comes that of the node; else its host ends.
+    /// Handles a program that exited on its own. If the preparation program succeeded, the node's main program starts.
+    /// Otherwise the host's task ends.
     fn handle_exit(&mut self, node: usize, status: i32) {
         let Node { name, id, program, is_preparing, log, .. } = &mut self.nodes[node];
         if status == 0 && std::mem::take(is_preparing) {
@@ -316,7 +319,7 @@ impl State {
         self.send_command(node, HostCommand::Exit(status, reason));
     }
 
-    /// The run can't go on. The first reason counts.
+    /// Stops the run with `error`. Only the first error is kept.
     pub(super) fn fail(&mut self, error: impl Into<ProgramError>) {
         self.error.get_or_insert(error.into());
     }
@@ -335,7 +338,7 @@ impl State {
             let next = self.engine.next_timer().into_iter().chain(self.carrier.next()).min();
             let Some(next) = next.filter(|&next| next <= time) else { break };
             self.engine.advance_to(next);
-            // All clients of the carrier are programs: it has nothing else to say.
+            // Every endpoint of the carrier is a program, so the carrier returns no events that need handling.
             self.carrier.deliver_due(next, &mut self.engine, &mut self.links)?;
         }
         self.engine.advance_to(time);
@@ -377,7 +380,7 @@ impl State {
                 });
             }
             Event::Printed { node, bytes } => match &self.nodes[node.0].stdout_tx {
-                // It fails when its client has given it up.
+                // Sending fails if the client has abandoned the program.
                 Some(stdout_tx) => drop(stdout_tx.send(bytes)),
                 None => self.send_command(node.0, HostCommand::Printed(bytes)),
             },
@@ -385,15 +388,16 @@ impl State {
         }
     }
 
-    /// Tells the host of a node what to do for its program. One that is down has nothing to do.
+    /// Sends a command to a node's host task. The command is dropped if the host is down.
     fn send_command(&mut self, node: usize, order: HostCommand) {
         if let Some(commands_tx) = &self.nodes[node].commands_tx {
-            // It fails when the host is down.
+            // Sending fails only if the host is down.
             let _ = commands_tx.send(order);
         }
     }
 
-    /// Notes a connection that a client opened. What the program sends on it comes out of the receiver.
+    /// Registers a connection that a client opened. The returned receiver yields the program's events on that
+    /// connection.
     pub(super) fn register_connection(
         &mut self,
         end: End,
@@ -405,10 +409,10 @@ impl State {
         events_rx
     }
 
-    /// A program did this on a connection that a client opened.
+    /// Forwards a program's event to the task that handles the client's connection.
     fn notify_connection(&mut self, end: End, event: ConnectionEvent) {
         if let Some(connection) = self.connections.get(&end) {
-            // It fails when the host has just dropped the connection.
+            // Sending fails only if the host has just dropped the connection.
             let _ = connection.events_tx.send(event);
         }
     }

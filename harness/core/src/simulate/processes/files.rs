@@ -1,4 +1,4 @@
-//! The folder of a run of programs, and what is in it before they start.
+//! Creates the directory for a run of real programs, and the files that the programs find there at startup.
 
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
@@ -12,7 +12,7 @@ use tempfile::TempDir;
 use super::ProgramError;
 use crate::cluster::{self, Mounts, ProgramCluster};
 
-/// The folder that all files of a run's programs are in. It is removed with this.
+/// The directory that contains all files of a run's programs. It is removed on drop.
 pub(super) struct RunDir(TempDir);
 
 impl RunDir {
@@ -27,17 +27,17 @@ impl RunDir {
     }
 }
 
-/// The folder of all runs of this process.
+/// The parent directory of all runs in this process.
 struct RootDir {
     dir: PathBuf,
-    /// Its end is this process's, however that comes.
+    /// The pipe to the cleanup process. It closes when this process exits for any reason, which triggers the cleanup.
     _cleanup_pipe: ChildStdin,
 }
 
 static ROOT_DIR: LazyLock<io::Result<RootDir>> = LazyLock::new(RootDir::new);
 
-/// Waits until the line is closed, and removes the folder, in which a program that is being killed may still write. An interrupt is for
-/// the process that it waits for.
+/// A shell script that waits for its standard input to close and then removes the directory. It retries because a
+/// program that is being killed may still write there. It ignores signals, which are meant for the netsplit process.
 const CLEANUP_SCRIPT: &str =
     "trap '' HUP INT TERM; read end; for try in 1 2 3 4 5 6 7 8 9; do rm -rf \"$0\" && exit; sleep 0.2; done";
 
@@ -51,7 +51,7 @@ impl RootDir {
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(Stdio::null());
-        // The thread of an engine has no other children than its programs.
+        // Spawn from another thread, because an engine's thread must have no children other than its programs.
         let child = std::thread::scope(|scope| {
             let handle = scope.spawn(|| Engine::between_runs(|| cleanup_command.spawn()));
             handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
@@ -61,7 +61,7 @@ impl RootDir {
     }
 }
 
-/// What every program finds in its folder of that of the cluster's file.
+/// The files that are copied from the config file's directory into each program's directory.
 #[derive(Default)]
 pub(super) struct CopiedFiles {
     source_dir: PathBuf,
@@ -96,7 +96,7 @@ impl CopiedFiles {
     }
 }
 
-/// Writes the files of a node's program to its folder.
+/// Writes a node's initial files to its directory.
 pub(super) fn write(dir: &Path, node: &str, files: &BTreeMap<String, String>) -> Result<(), ProgramError> {
     for (name, content) in files {
         let file_error = |reason: String| ProgramError::File { node: node.to_owned(), name: name.clone(), reason };
@@ -111,7 +111,7 @@ pub(super) fn write(dir: &Path, node: &str, files: &BTreeMap<String, String>) ->
     Ok(())
 }
 
-/// Where a program is: at this path, or if it is a name, where it is installed.
+/// Returns the path of a program. A bare name is looked up among the installed programs.
 pub(super) fn resolve_program(program: &str) -> Result<PathBuf, ProgramError> {
     if program.contains('/') {
         return Ok(std::path::absolute(program).unwrap_or_else(|_| program.into()));
@@ -119,7 +119,8 @@ pub(super) fn resolve_program(program: &str) -> Result<PathBuf, ProgramError> {
     cluster::find_installed_program(program).ok_or_else(|| ProgramError::NotInstalled(program.to_owned()))
 }
 
-/// The PATH for a program that is installed outside the usual folders: its scripts, and those that prepare it, call what stands beside it.
+/// Returns the `PATH` for a program that is installed outside the default directories. Its scripts and preparation
+/// commands may call other programs from the same directory.
 pub(super) fn search_path_for(program: &str, mounts: &Mounts) -> Option<String> {
     const DEFAULT_PATH: &str = "/usr/local/bin:/usr/bin:/bin";
     let program_path = cluster::find_installed_program(program).filter(|_| !program.contains('/'))?;

@@ -31,7 +31,7 @@ impl StdoutMeter {
         StdoutMeter { lines: RateLimit::new(MAX_LINES_PER_SECOND), line_bytes: 0, bytes_since_request: 0 }
     }
 
-    /// Counts output. The error describes the limit that it exceeds.
+    /// Counts `bytes` of output. The error describes the limit that was exceeded.
     fn count(&mut self, now: Duration, bytes: &[u8], is_client: bool) -> Result<(), String> {
         let mut start = 0;
         for end in memchr::memchr_iter(b'\n', bytes) {

@@ -1,6 +1,8 @@
-//! A node's host: it starts the program, and listens for it where the simulation's own clients connect.
+//! The host task of a node. It starts the program, and accepts connections from simulated clients on the program's
+//! behalf.
 //!
-//! Its tasks are the machine's and not the process's: they go on while the process is paused, as a kernel does.
+//! These tasks belong to the machine and not to the process. Like a kernel, they keep running while the process is
+//! paused.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -16,21 +18,22 @@ use tokio::time::sleep;
 use super::engine::Programs;
 use crate::stdio_protocol::StdioSession;
 
-/// What a program needs its host for.
+/// A command from a program to its host task.
 pub(super) enum HostCommand {
-    /// Take connections on this port.
+    /// Accept connections on this port.
     Listen(u16),
-    /// The program printed this, and speaks with others so.
+    /// The program printed these bytes as part of its standard I/O protocol.
     Printed(Vec<u8>),
-    /// The program ended by itself.
+    /// The program exited on its own, with this status and reason.
     Exit(i32, String),
 }
 
-/// How long it waits before it looks again whether a program has room for another connection: as long as Linux does.
+/// The delay before a connection is retried when the program's accept queue is full. It matches Linux's SYN
+/// retransmission timeout.
 const SYN_RETRY_DELAY: Duration = Duration::from_secs(1);
 
 impl Programs {
-    /// Runs the program of a node. It ends when the program does, and says why.
+    /// Runs the program of a node until it exits. The error describes the exit.
     pub(crate) async fn run_node(self, node: usize, net: Net) -> Result<(), NodeError> {
         let commands = self.0.borrow_mut().start(node);
         let protocol = self.0.borrow().protocol.clone();
@@ -45,7 +48,8 @@ impl Programs {
         self.serve(node, net, commands, session).await
     }
 
-    /// Does what a program needs its host for, until it ends. One that speaks by its standard output has a `session`.
+    /// Handles a program's commands until the program exits. `session` is set if the program communicates over standard
+    /// I/O.
     pub(super) async fn serve(
         self,
         node: usize,
@@ -74,11 +78,11 @@ impl Programs {
                 }
             }
         }
-        // Another process of this host gets the orders now; this one is about to be dropped.
+        // A newer process on this host now receives the commands, and this task is about to be dropped.
         std::future::pending().await
     }
 
-    /// Takes connections until the host is stopped.
+    /// Accepts connections until the host is stopped.
     async fn accept(self, node: usize, net: Net, port: u16) {
         let listener = match net.listen(port).await {
             Ok(listener) => listener,
@@ -88,14 +92,14 @@ impl Programs {
             match self.accept_connection(node, port, &stream) {
                 Ok((end, events)) => drop(spawn_local(self.clone().forward_connection(end, stream, events))),
                 Err(Refusal::TimedOut) => drop(spawn_local(self.clone().retry_connection(node, port, stream))),
-                // Whoever opened it sees it end.
+                // Dropping the stream closes the connection for the client.
                 Err(_) => {}
             }
         }
     }
 
-    /// Brings a connection to a program that has more to accept than it wants to wait: a kernel then takes no other, and what opens
-    /// one is sent again.
+    /// Retries a connection while the program's accept queue is full. A kernel drops the SYN in that case, and the
+    /// client retransmits it.
     async fn retry_connection(self, node: usize, port: u16, stream: Stream) {
         loop {
             sleep(SYN_RETRY_DELAY).await;

@@ -1,4 +1,4 @@
-//! The links between the nodes' programs: those of the simulation, with its faults and its record.
+//! Routes packets between real programs over the simulated network, so that faults apply to them and they are recorded.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddrV4};
@@ -12,24 +12,25 @@ use netsplit_runtime::net::packets::{self, Passage};
 use super::engine::{Programs, State};
 use crate::plan::{CLIENTS, Plan};
 
-/// How long a packet takes within a node.
+/// The latency of a packet that stays within a node.
 const LOOPBACK_LATENCY: Duration = Duration::from_micros(20);
 
-/// The links of a run.
+/// The network links between the programs of a run.
 pub(super) struct SimulatedLinks {
-    /// That of any host; there is none before the first program starts.
+    /// The network handle of any one host. It is `None` until the first program starts.
     net: Option<Net>,
     hosts: BTreeMap<Ipv4Addr, Arc<str>>,
-    /// By both hosts.
+    /// The latency of each link, keyed by source and destination host.
     latencies: BTreeMap<(String, String), Duration>,
-    /// That of links which the plan does not name.
+    /// The latency of links that the plan does not list.
     default_latency: Duration,
-    /// When the present step of the simulation ends: what happens in it is noted then, since its hosts have noted theirs.
+    /// The end time of the current simulation step. Packets are logged with this time, because the hosts have already
+    /// logged their messages for the step.
     pub(super) step_end: Duration,
 }
 
 impl SimulatedLinks {
-    /// Those of a plan, between hosts without addresses yet.
+    /// Creates the links of `plan`. Host addresses are added later with `add_host`.
     pub(super) fn new(plan: &Plan) -> SimulatedLinks {
         let both_directions = |a: &String, b: &String| [(a.clone(), b.clone()), (b.clone(), a.clone())];
         let latencies = plan.latencies.iter().flat_map(|link| {
@@ -44,12 +45,12 @@ impl SimulatedLinks {
         }
     }
 
-    /// Names the host that has an address.
+    /// Registers the host name for `address`.
     pub(super) fn add_host(&mut self, address: Ipv4Addr, name: &str) {
         self.hosts.insert(address, name.into());
     }
 
-    /// From now on packets go where this host's do.
+    /// Attaches the links to the simulated network of `net`, unless they are already attached.
     pub(super) fn attach(&mut self, net: &Net) {
         self.net.get_or_insert_with(|| net.clone());
     }
@@ -58,7 +59,8 @@ impl SimulatedLinks {
         self.latencies.get(&(from.to_owned(), to.to_owned())).copied().unwrap_or(self.default_latency)
     }
 
-    /// The packet as the simulation knows it, if both of its hosts are there and it crosses a link.
+    /// Converts a packet to the simulation's representation. Returns `None` if a host is unknown or the packet does not
+    /// cross a link.
     fn to_sim_packet<'a>(&'a self, packet: &'a Packet<'_>) -> Option<(&'a Net, packets::Packet<'a>)> {
         let Packet { from, to, kind, bytes, is_repeated } = *packet;
         let port = |dialled: bool, from: SocketAddrV4, to: SocketAddrV4| if dialled { from.port() } else { to.port() };
@@ -74,7 +76,7 @@ impl SimulatedLinks {
 }
 
 impl Programs {
-    /// What queues on a narrow link leaves now, and takes `delay` longer than usual.
+    /// Releases the packets that are queued on a throttled link. They arrive after the link's latency plus `delay`.
     pub(crate) fn flush_throttled_link(&self, from: &str, to: &str, delay: Duration) {
         let State { engine, nodes, carrier, links, .. } = &mut *self.0.borrow_mut();
         let arrival_deadline = engine.now() + links.latency(from, to) + delay;

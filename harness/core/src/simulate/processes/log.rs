@@ -1,4 +1,4 @@
-//! What a program logs, in the log of its run, at simulated times.
+//! Copies a program's log output into the run's log, with simulated timestamps.
 
 use std::collections::VecDeque;
 use std::fs::File;
@@ -10,7 +10,7 @@ use console::strip_ansi_codes;
 use crate::program_output::LineBuffer;
 use crate::recording::log::with_host;
 
-/// As much of a program's log goes into the run's at most.
+/// The maximum number of bytes that one program contributes to the run's log.
 const MAX_BYTES: usize = 8 << 20;
 
 /// The maximum number of a program's lines in the run's log.
@@ -22,22 +22,23 @@ const MAX_LINE_BYTES: usize = 64 << 10;
 /// After a program's share of the log is used up, only this much of the end of a burst is read. It may explain why the program ended.
 const TAIL_BYTES: u64 = 1 << 20;
 
-/// So much is read of it at a time.
+/// The number of bytes read from the log file at a time.
 const CHUNK_BYTES: usize = 8 << 10;
 
-/// How many lines say why a program ended.
+/// The number of log lines that are quoted to explain an exit.
 const EXIT_REASON_LINES: usize = 3;
 
-/// A line that gives a reason counts until so many others have come that are no part of it.
+/// The number of later lines, excluding backtraces, after which an error line no longer counts as the reason for an
+/// exit.
 const MAX_REASON_AGE_LINES: usize = 200;
 
-/// Lines that say why a program ended have one of these; what follows them is often only where it was.
+/// Keywords that mark a line as the likely reason for an exit. The lines that follow it are often only a backtrace.
 const ERROR_KEYWORDS: [&str; 4] = ["error", "fatal", "panic", "exception"];
 
-/// The longest line that is kept for that, in characters.
+/// The maximum length of a line that is kept to explain an exit, in characters.
 const MAX_REASON_LINE_CHARS: usize = 400;
 
-/// The file that a program's outputs go to, as far as it was read.
+/// Follows the file that receives a program's standard output and standard error.
 pub(super) struct LogFile {
     path: PathBuf,
     file: Option<File>,
@@ -46,15 +47,15 @@ pub(super) struct LogFile {
     read_lines: usize,
     buffer: LineBuffer,
     recent_lines: VecDeque<String>,
-    /// The last line that gave a reason, the one after it and the latest, and how many lines ago that was. The reason may be a harmless
-    /// complaint of the start, and the latest line the true one.
+    /// The last error line, the line after it and the latest line, together with the number of lines since the error.
+    /// The latest line is kept because the error may be a harmless startup warning.
     reason: (Vec<String>, usize),
     /// The status (or negated signal) and the last output of the program's most recent exit.
     last_exit: Option<(i32, String)>,
 }
 
 impl LogFile {
-    /// The file at `path`, which need not be there yet.
+    /// Creates a reader for the file at `path`, which may not exist yet.
     pub(super) fn new(path: PathBuf) -> LogFile {
         let (file, last, reason, end) = Default::default();
         LogFile {
@@ -69,10 +70,11 @@ impl LogFile {
         }
     }
 
-    /// Copies the lines that the program has finished since the last time.
+    /// Copies the lines that the program has completed since the last call to the run's log.
     pub(super) fn follow(&mut self, node: &str) {
         let Some(mut file) = self.file.take().or_else(|| File::open(&self.path).ok()) else { return };
-        // One system call where nothing was logged, which is the case between most steps. What can't be read now is read the next time.
+        // This costs one system call if nothing was logged, which is the case for most steps. After a read error, the
+        // next call tries again.
         let (mut bytes, mut burst_bytes, mut burst_lines) = ([0; CHUNK_BYTES], 0, 0);
         while let Ok(count @ 1..) = file.read(&mut bytes) {
             for line in self.buffer.push(&bytes[..count]) {
@@ -115,7 +117,7 @@ impl LogFile {
 
     fn record_line(&mut self, node: &str, line: &[u8]) {
         let line = String::from_utf8_lossy(line);
-        // Many programs colour their logs without looking whether a terminal shows them.
+        // Many programs color their logs even if the output is not a terminal.
         let line = strip_ansi_codes(&line);
         let line = line.trim_end();
         if line.is_empty() {
@@ -139,7 +141,7 @@ impl LogFile {
         self.remember_line(line.chars().take(MAX_REASON_LINE_CHARS).collect());
     }
 
-    /// Keeps a line for whoever asks why the program ended.
+    /// Remembers a line in case it is needed to explain an exit.
     fn remember_line(&mut self, line: String) {
         let (reason, lines_since_error) = &mut self.reason;
         if is_error_line(&line) {
@@ -155,7 +157,8 @@ impl LogFile {
         }
     }
 
-    /// Why the program ended: its status, or minus the signal that ended it, and the last lines that it logged.
+    /// Records and describes the program's exit, using its last log lines. A negative `status` is a negated signal
+    /// number.
     pub(super) fn describe_exit(&mut self, node: &str, status: i32) -> String {
         self.follow(node);
         let partial_line = self.buffer.take_partial();
@@ -197,7 +200,7 @@ impl LogFile {
         }
     }
 
-    /// The last lines that give a reason, else the last of all.
+    /// Returns the lines around the most recent error, or the last lines if there is no recent error.
     fn last_lines(&self) -> String {
         let (reason, lines_since_error) = &self.reason;
         if !reason.is_empty() && *lines_since_error <= MAX_REASON_AGE_LINES {
@@ -212,7 +215,7 @@ fn is_error_line(line: &str) -> bool {
     ERROR_KEYWORDS.iter().any(|word| line.contains(word)) && !is_backtrace_line(&line)
 }
 
-/// Whether a line says where a program was, as backtraces of Go, Java, JavaScript and Python do, and not why it ended.
+/// Returns whether a line is part of a Go, Java, JavaScript or Python backtrace.
 fn is_backtrace_line(line: &str) -> bool {
     line.starts_with([' ', '\t']) || line.starts_with("goroutine ") || line.contains("(0x") || line.contains("({0x")
 }

@@ -1,6 +1,7 @@
-//! What the nemesis does to the machine of a program: it turns the clock, troubles the disk, pauses and kills.
+//! Applies machine faults to real programs: clock skew, disk faults, pauses and crashes.
 //!
-//! The nemesis knows machines by their [`Machine`], and changes its parts. What it changed is done to the programs before they go on.
+//! The nemesis changes the components of a [`Machine`]. This module forwards those changes to the engine before the
+//! programs continue.
 
 use std::time::Duration;
 
@@ -10,12 +11,13 @@ use netsplit_processes::{Cluster, DiskFault, DiskUse, Error, NodeId};
 use super::engine::Programs;
 use crate::plan::DEFAULT_SYNC_LATENCY;
 
-/// A machine, and what of its state the engine knows.
+/// A simulated machine, and the state that was last applied to the engine.
 pub(super) struct MachineState {
     machine: Machine,
-    /// How long a sync takes when nothing is wrong.
+    /// The fsync latency when no disk fault is active.
     sync_latency: Duration,
-    /// Until then a sync takes the usual time: the time that a server has to come up is meant for such a disk.
+    /// The start of the main phase. Until then the disk has the default fsync latency, because the startup timeout
+    /// assumes a normal disk.
     main_phase_start: Duration,
     is_preparing: bool,
     is_paused: bool,
@@ -25,7 +27,7 @@ pub(super) struct MachineState {
 }
 
 impl MachineState {
-    /// Nothing is wrong with the machine yet.
+    /// Creates the state of a machine without any faults.
     pub(super) fn new(machine: Machine, sync_latency: Duration, main_phase_start: Duration) -> MachineState {
         MachineState {
             machine,
@@ -39,8 +41,10 @@ impl MachineState {
         }
     }
 
-    /// Does to a node what the nemesis did to its machine. While that is prepared, nobody waits for a sync, and what was made then is on
-    /// the disk for good: it stands for a machine that was set up long ago.
+    /// Applies the nemesis's changes to the node in the engine.
+    ///
+    /// While the node is being prepared, syncs take no time. Afterward its whole disk is synced, as if the machine had
+    /// been set up long ago.
     pub(super) fn apply_to_engine(
         &mut self,
         engine: &mut Cluster,
@@ -76,7 +80,7 @@ impl MachineState {
         Ok(())
     }
 
-    /// Tells the nemesis what its troubles of the disk met with.
+    /// Reports to the nemesis how many operations its disk and thread faults affected.
     pub(super) fn report_impact(&self, engine: &mut Cluster, node: NodeId) {
         let DiskUse { refused_writes, syncs, is_syncing } = engine.take_disk_use(node);
         let active_faults = self.machine.disk.current_fault();
@@ -87,29 +91,30 @@ impl MachineState {
 }
 
 impl Programs {
-    /// The host of a node was stopped, and its program is killed with all that it started.
+    /// Kills a node's program and all its child processes, because the node's host was stopped.
     pub(crate) fn kill(&self, node: usize) {
         self.0.borrow_mut().connections.retain(|_, connection| connection.node != node);
         self.with_engine(node, Cluster::kill);
     }
 
-    /// A node's machine loses what it has not synced, as [`Cluster::lose_power`] has it. Says how many bytes that were.
+    /// Discards a node's unsynced data, as described in [`Cluster::lose_power`]. Returns the number of bytes lost.
     pub(crate) fn lose_power(&self, node: usize, torn_permille: u16) -> u64 {
         self.with_engine(node, |engine, id| engine.lose_power(id, torn_permille))
     }
 
-    /// A node's machine is replaced by a new one, on which only the files of its program are. Says how many bytes are gone.
+    /// Replaces a node's disk with a new disk that contains only the program's initial files. Returns the number of
+    /// bytes lost.
     pub(crate) fn wipe_disk(&self, node: usize) -> u64 {
         self.0.borrow_mut().nodes[node].is_new = true;
         self.with_engine(node, Cluster::replace_disk)
     }
 
-    /// Flips one bit of what a node's files hold, as [`Cluster::flip_bit`] has it.
+    /// Flips one bit in a node's files, as described in [`Cluster::flip_bit`].
     pub(crate) fn flip_bit(&self, node: usize, at_permille: u16, bit: u8) -> bool {
         self.with_engine(node, |engine, id| engine.flip_bit(id, at_permille, bit))
     }
 
-    /// Does something to a node. If the engine can't, the run ends.
+    /// Applies `action` to a node in the engine. An engine error ends the run.
     fn with_engine<T: Default>(&self, node: usize, action: impl FnOnce(&mut Cluster, NodeId) -> Result<T, Error>) -> T {
         let state = &mut *self.0.borrow_mut();
         action(&mut state.engine, state.nodes[node].id).unwrap_or_else(|error| {

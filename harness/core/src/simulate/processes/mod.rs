@@ -1,25 +1,25 @@
-//! Nodes that are real Linux programs: they run under virtual time, and what they send goes through the simulated network.
+//! Runs real Linux programs as nodes, in simulated time and on the simulated network.
 //!
-//! The engine of [`netsplit_processes`] runs all programs of a run on the simulation's thread, between its steps: after each step the
-//! programs go on until the simulation's time, and what they sent leaves their hosts with the next one. So every nemesis, the message
-//! log and the clients meet a program as they meet any other node.
+//! The engine in [`netsplit_processes`] runs all programs on the simulation's thread, between simulation steps. After
+//! each step, the programs run until they reach the simulation's time, and the data that they sent leaves their hosts
+//! in the next step. The nemeses, the message log and the clients therefore treat a program like any other node.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | `engine` | the programs of a run, and how they go on with simulated time |
-//! | `host` | a node's host: it starts the program, and listens for clients |
-//! | `client` | clients that are programs |
-//! | `connection` | carries the bytes of a client's connection, both ways |
-//! | `links` | the links between the programs, with the simulation's faults |
-//! | `machine` | faults of machines: clocks, disks, pauses, crashes |
-//! | `pace` | what programs are busy with where simulated time hardly moves |
-//! | `files` | the folder of a run, and what is in it before the programs start |
-//! | `log` | what programs log, in the run's log |
-//! | `floods` | limits on the output of programs |
-//! | `ready` | waits until clients can use the nodes |
-//! | `startup_loops` | ends a run whose programs keep failing during startup |
-//! | `monotonic` | asks nodes for numbers that must never go down |
-//! | `support` | checks whether this machine can run real programs |
+//! | `engine` | Creates the programs of a run and advances them in simulated time |
+//! | `host` | Starts a node's program and accepts client connections for it |
+//! | `client` | Clients that are external programs |
+//! | `connection` | Forwards the bytes of a client connection in both directions |
+//! | `links` | Routes packets between programs, subject to network faults |
+//! | `machine` | Applies clock faults, disk faults, pauses and crashes |
+//! | `pace` | Reports busy programs when simulated time advances slowly |
+//! | `files` | Creates the run's directory and the programs' initial files |
+//! | `log` | Copies program output to the run's log |
+//! | `floods` | Limits the output of programs |
+//! | `ready` | Waits until the nodes pass their health checks |
+//! | `startup_loops` | Ends a run whose programs keep failing during startup |
+//! | `monotonic` | Polls nodes for counters that must never decrease |
+//! | `support` | Checks whether this machine can run real programs |
 
 mod client;
 mod connection;
@@ -48,70 +48,70 @@ use crate::recording::{EarlyEnd, Panicked};
 pub(crate) use engine::Programs;
 pub use support::{probe_engine, require_engine};
 
-/// Why the programs of a case can't run, or could not run on.
+/// The reason that the programs of a case could not be started or could not continue.
 #[derive(Debug, thiserror::Error)]
 pub enum ProgramError {
-    /// The engine can't run here, or a program did what can't be repeated.
+    /// The engine cannot run on this machine, or a program did something nondeterministic.
     #[error("{0}{alternatives}", alternatives = support::alternatives(.0))]
     Engine(#[from] netsplit_processes::Error),
-    /// Nobody here has chosen to run them.
+    /// The user has not authorized running these programs.
     #[error(transparent)]
     NotAllowed(#[from] ProgramsNotAllowedError),
-    /// A node has no program.
+    /// A node has no command.
     #[error("node `{0}` has no program to run. Set `command` in the config file")]
     Missing(String),
-    /// A panic of netsplit's own code: programs panic in processes of their own.
+    /// netsplit's own code panicked. Programs run in separate processes, so they cannot cause this error by panicking.
     #[error("netsplit panicked at {location}: {message}. This is a bug in netsplit, not in the programs under test")]
     Panicked {
-        /// What it said.
+        /// The panic message.
         message: String,
-        /// Where.
+        /// The source location of the panic.
         location: String,
     },
-    /// A program is not there.
+    /// A program is not installed.
     #[error(
         "`{0}` is not installed: it was not found on the PATH. Install it, or use its full path in the config \
          file"
     )]
     NotInstalled(String),
-    /// A node could not be used when the main phase began.
+    /// A node was not ready when the main phase started.
     #[error("{node} did not start within {} ({answer}). {log}", humantime::format_duration(*within))]
     NotReady {
-        /// The node.
+        /// The name of the node.
         node: String,
-        /// How long it had, in simulated time.
+        /// The simulated time that the node was given to start.
         within: Duration,
-        /// What became of the last try to use it.
+        /// The result of the last health check.
         answer: String,
-        /// How its program ended, or its last lines.
+        /// A description of the program's exit, or its last log lines.
         log: String,
     },
-    /// A file of a node can't be written.
+    /// A node's file could not be written.
     #[error("cannot write the file `{name}` for node `{node}`: {reason}")]
     File {
-        /// The node.
+        /// The name of the node.
         node: String,
         /// The name of the file.
         name: String,
-        /// Why.
+        /// The underlying error.
         reason: String,
     },
-    /// A client's program ended, or wrote something else than an answer.
+    /// A client program exited, or printed something other than a valid response.
     #[error("{0}")]
     Client(String),
-    /// There is no folder for the run.
+    /// The run's temporary directory could not be created.
     #[error("cannot create a temporary directory for the programs: {0}. Check that TMPDIR is writable")]
     Folder(String),
 }
 
 impl ProgramError {
-    /// Whether every other run of this cluster would end so, too.
+    /// Returns whether every other run of this cluster would fail with the same error.
     #[doc(hidden)]
     pub fn affects_all_runs(&self) -> bool {
         !matches!(self, ProgramError::Engine(Error::NotRepeatable { .. } | Error::Excess { .. } | Error::System { .. }))
     }
 
-    /// A program that took more than it may is a finding; an `Err` if it is none.
+    /// Converts an exceeded resource limit into a finding. Any other error is returned unchanged as `Err`.
     pub(crate) fn into_finding(self) -> Result<Panicked, ProgramError> {
         match self {
             ProgramError::Engine(Error::Excess { ref node, ref program, ref excess }) => Ok(Panicked {

@@ -1,4 +1,4 @@
-//! Asks nodes for the numbers of `[monotonic]`, from the main phase to the end of the run.
+//! Polls nodes for the `[monotonic]` counters, from the start of the main phase to the end of the run.
 
 use std::time::Duration;
 
@@ -11,11 +11,11 @@ use crate::cluster::plugin::{self, NumberReader};
 use crate::plan::case::Case;
 use crate::recording::{Reading, log};
 
-/// From an answer to the next question. A number that is lower for a shorter time may not be seen.
+/// The delay between a response and the next request. A decrease that lasts less than this may be missed.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 impl Programs {
-    /// Begins to ask each node that clients ask for each number.
+    /// Starts polling every counter on every node that serves clients.
     pub(crate) fn start_polling_counters(&self, case: &Case, net: &Net) {
         let Some(cluster) = &case.plan.cluster else { return };
         let (start, deadline) = (Duration::from_millis(case.start_ms), Duration::from_millis(case.deadline_ms));
@@ -33,7 +33,7 @@ impl Programs {
         }
     }
 
-    /// All that they have answered.
+    /// Removes and returns all readings.
     pub(crate) fn take_readings(&self) -> Vec<Reading> {
         std::mem::take(&mut self.0.borrow_mut().readings)
     }
@@ -45,7 +45,7 @@ impl Programs {
         loop {
             let incarnation = start_count();
             let answer = reader.read().await;
-            // Across a restart nobody knows which of two processes has answered.
+            // If the node restarted during the request, the response could be from either process.
             let answer =
                 if start_count() == incarnation { answer } else { Err("the node restarted during the request".into()) };
             let reading = Reading { name: name.clone(), node: node.clone(), incarnation, at: log::now(), answer };

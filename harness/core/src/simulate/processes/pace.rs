@@ -1,5 +1,5 @@
-//! Says what programs are busy with where simulated time hardly moves, or moves slowly for long: a loop that waits for something without
-//! waiting, and a storm of messages, look as if netsplit hung.
+//! Reports what the programs are doing when simulated time nearly stops, or stays slow for a long time. Without this
+//! notice, a busy-wait loop or a message storm would look like a hang in netsplit.
 
 use std::time::{Duration, Instant};
 
@@ -7,24 +7,25 @@ use super::engine::State;
 use crate::notice;
 use crate::recording::format_timestamp;
 
-/// How often the time is looked at.
+/// The real time between two measurements.
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Somebody wants to know when real time has taken so many times the simulated one, so many intervals in a row.
+/// The thresholds for a notice, as `(slowdown, intervals)`. A threshold is reached when real time exceeds simulated
+/// time by that factor for that many consecutive intervals.
 const SLOWDOWN_THRESHOLDS: [(u32, usize); 2] = [(4, 6), (50, 1)];
 
-/// A loop without waiting makes more calls in an interval, on a busy machine too; a program that starts there makes fewer. One that
-/// starts, or prepares a node, is not spoken of after a single interval.
+/// The number of system calls per interval that separates a busy-wait loop from a starting program, even on a loaded
+/// machine. A program that is starting or preparing a node is not reported after only one slow interval.
 const BUSY_LOOP_SYSCALLS: u64 = 20_000;
 
-/// So many kinds of calls are named.
+/// The maximum number of system calls that the notice lists.
 const MAX_LISTED_SYSCALLS: usize = 3;
 
-/// How the simulated time has moved.
+/// Measures how fast simulated time advances.
 pub(super) struct PaceMonitor {
     last_sample: Instant,
     last_sim_time: Duration,
-    /// Real and simulated time of each interval.
+    /// The real and the simulated duration of each interval.
     intervals: Vec<(Duration, Duration)>,
     has_reported: bool,
 }
@@ -34,7 +35,7 @@ impl PaceMonitor {
         PaceMonitor { last_sample: now(), last_sim_time: Duration::ZERO, intervals: Vec::new(), has_reported: false }
     }
 
-    /// The real time of the interval that ends now, if one does.
+    /// Records the current interval and returns its real duration, if the interval is over.
     fn sample(&mut self, time: Duration) -> Option<Duration> {
         let real_elapsed = Some(self.last_sample.elapsed())
             .filter(|real_elapsed| !self.has_reported && *real_elapsed >= SAMPLE_INTERVAL)?;
@@ -44,7 +45,7 @@ impl PaceMonitor {
     }
 }
 
-/// The real and the simulated time of the last intervals, if these were too slow.
+/// Returns the total real and simulated duration of the most recent intervals, if they reach a slowdown threshold.
 fn detect_slowdown(intervals: &[(Duration, Duration)]) -> Option<(Duration, Duration)> {
     SLOWDOWN_THRESHOLDS.into_iter().find_map(|(slowdown, count)| {
         let recent = &intervals[intervals.len().checked_sub(count)?..];
@@ -64,7 +65,8 @@ fn now() -> Instant {
 }
 
 impl State {
-    /// Says once a run which node calls what, if that keeps the time from moving.
+    /// Reports the busiest node and its system calls if simulated time advances too slowly. This happens at most once
+    /// per run.
     pub(super) fn check_pace(&mut self, time: Duration) {
         let Some(interval) = self.pace.sample(time) else { return };
         let calls = self.nodes.iter().map(|node| self.engine.take_calls(node.id)).collect::<Vec<_>>();
@@ -84,7 +86,7 @@ impl State {
             .map(|&(name, count)| format!("{name} {}%", 100 * count / total_calls));
         let shares = shares.collect::<Vec<_>>().join(", ");
         let (name, real_elapsed, interval) = (&node.name, real_elapsed.as_secs(), interval.as_secs());
-        // It depends on the real machine, so it is not for the log: those of equal runs are equal.
+        // This depends on the real machine, so it must not go to the log, which has to be identical for identical runs.
         notice::emit(&format!(
             "simulated time is advancing slowly: {} in {real_elapsed} s of real time (now at {}). The busiest node is \
              {name}, with {total_calls} system calls in the last {interval} s ({shares})",

@@ -1,4 +1,5 @@
-//! Waits until clients can use the nodes: before that, every run would only show that programs need time to start.
+//! Waits until the nodes pass their health checks. Requests before that point would only show that programs need time
+//! to start.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,12 +13,12 @@ use super::ProgramError;
 use super::engine::Programs;
 use crate::plan::case::Case;
 
-/// How long it waits before it asks a node again.
+/// The delay before a failed health check is retried.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 impl Programs {
-    /// Asks all nodes that clients will ask until each can be used. One that can't when the main phase begins ends the run; a main
-    /// phase that begins at once waits for none.
+    /// Polls every node that serves clients until it is ready. The run fails if a node is not ready when the main phase
+    /// starts. Does nothing if the main phase starts immediately.
     pub(crate) fn start_health_checks(&self, case: &Case, net: &Net) {
         if case.start_ms > 0 {
             if case.settings().checks_exits {
@@ -51,7 +52,7 @@ impl Programs {
                         startup_advice(node_state.log.exit_status(), &node_state.ports, port.unwrap_or(state.port))
                     );
                 }
-                // The last try was cut short, so its silence says nothing where the one before it had an answer.
+                // If the startup timeout cut the last attempt short, the previous attempt's error is more informative.
                 let error = previous_error.filter(|_| start_time.elapsed() >= startup_timeout).unwrap_or(error);
                 // An error can quote a response body of several lines.
                 let error = error.to_string().split_whitespace().collect::<Vec<_>>().join(" ");

@@ -13,17 +13,18 @@ use crate::plan::CLIENTS;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Number of failures after which a cluster is hopeless if all of its nodes keep failing.
+/// The number of failures after which the run is aborted, if all nodes keep failing.
 const MAX_FAILURES_IF_ALL_FAIL: usize = 5;
 
-/// Number of failures after which a node is hopeless if all healthy nodes are listening and idle.
+/// The number of failures after which the run is aborted, if all healthy nodes are listening and idle.
 const MAX_FAILURES_IF_PEERS_IDLE: usize = 10;
 
 /// A node without a failure for this long is considered healthy again.
 const HEALTHY_AFTER: Duration = Duration::from_secs(10);
 
 impl Programs {
-    /// Watches all nodes for `start`, and fails the run if one is in a hopeless crash loop.
+    /// Watches all nodes for the duration `start`, and fails the run if a node is in a crash loop that is unlikely to
+    /// end.
     pub(super) async fn watch_startup_loops(self, start: Duration) {
         let start_time = Instant::now();
         let (mut activity, mut idle_since) = (Vec::new(), Duration::ZERO);

@@ -4,7 +4,8 @@ use netsplit_processes::{Bounds, Engine, Error, Machine, Platform, Program};
 
 use super::ProgramError;
 
-/// Fails if the platform does not support the engine. Call it before looking for a program, because installing one would not help.
+/// Fails if the platform does not support the engine. Call this before looking for a program, because installing the
+/// program would not help.
 pub fn require_engine() -> Result<(), ProgramError> {
     if Platform::current().supports_engine() { Ok(()) } else { Err(Error::WrongSystem.into()) }
 }
@@ -25,7 +26,8 @@ pub fn probe_engine() -> Result<(), ProgramError> {
     Ok(())
 }
 
-/// Returns the text to append to an error that means that the engine is unavailable. It is empty for other errors.
+/// Returns suggested alternatives to append to `error` if the engine is unavailable. Returns an empty string for other
+/// errors.
 pub(super) fn alternatives(error: &Error) -> String {
     let platform = Platform::current();
     let fix = match error {

@@ -50,14 +50,14 @@ fn classify_status(status: u16, interpreter: &Interpreter<'_>) -> ResponseClass 
     let (is_read, is_current) = (interpreter.intent.is_read(), interpreter.version == ClientVersion::Current);
     match status {
         404 | 410 if is_read && interpreter.request.none.is_none() => ResponseClass::None,
-        // 202 only promises an attempt, and 207 has a separate status for each part.
+        // 202 only means that the request was accepted, and 207 has a separate status for each part.
         202 | 207 if is_current && interpreter.intent != Intent::Ready => ResponseClass::Unknown,
-        // A part of a list looks like lost writes.
+        // A partial list would look like lost writes.
         206 if is_read => ResponseClass::Unknown,
         // etcd responds with 429 to a write that exceeds its quota, and may apply the write anyway.
         429 if is_current && !is_read => ResponseClass::Unknown,
         200..=299 => ResponseClass::Ok,
-        // A write may be answered with 301 to 303 after it was applied, and 408 may come from a proxy.
+        // A server may respond with 301 to 303 after it has applied a write, and 408 may come from a proxy.
         307 | 308 | 400..=407 | 409..=451 | 501 => ResponseClass::Refused,
         _ => ResponseClass::Unknown,
     }

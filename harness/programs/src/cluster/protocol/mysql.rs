@@ -17,7 +17,7 @@ use crate::cluster::values::excerpt;
 const CAPABILITIES: u32 = 1 | (1 << 9) | (1 << 13) | (1 << 15) | (1 << 16) | (1 << 17) | (1 << 19);
 const CONNECT_WITH_DB: u32 = 1 << 3;
 
-/// Server status flags.
+/// The server status flag for an open transaction. The next two constants are also status flags.
 const IN_TRANSACTION: u16 = 1;
 const AUTOCOMMIT: u16 = 1 << 1;
 const MORE_RESULTS: u16 = 1 << 3;
@@ -30,7 +30,7 @@ const NATIVE_PASSWORD: &[u8] = b"mysql_native_password";
 /// A packet of this length is continued in the next packet.
 const MAX_PACKET_BYTES: u32 = 0xFF_FFFF;
 
-/// The first bytes of packets.
+/// The first byte of an OK packet. The next three constants mark a NULL value, an EOF packet and an error packet.
 const OK: u8 = 0;
 const NULL: u8 = 0xFB;
 const EOF: u8 = 0xFE;
@@ -153,7 +153,7 @@ async fn read_result(wire: &mut Wire<impl Transport>) -> Result<(ResultContent, 
     }
     let column_count = take_integer(&mut first_packet).ok_or_else(|| malformed_error("column count"))?;
     let column_type = column_type(receive(wire).await?).ok_or_else(|| malformed_error("column definition"))?;
-    // This skips the other columns and the EOF packet after them.
+    // Skip the remaining column definitions and the EOF packet that follows them.
     for _ in 0..column_count {
         receive(wire).await?;
     }
@@ -173,7 +173,8 @@ async fn send(wire: &mut Wire<impl Transport>, sequence: u8, body: &[u8]) -> Res
     Ok(wire.send(&[&length.to_le_bytes()[..3], &[sequence], body].concat()).await?)
 }
 
-/// Reads the next packet. An error packet becomes an `Err`. A packet that is continued always exceeds the response limit.
+/// Reads the next packet. Returns an `Err` for an error packet. Multi-packet payloads are not reassembled, because they
+/// always exceed the response size limit.
 async fn receive(wire: &mut Wire<impl Transport>) -> Result<Bytes, QueryError> {
     let length = wire.take(4).await?.get_u32_le() & MAX_PACKET_BYTES;
     let body = wire.take(length as usize).await?.freeze();

@@ -50,7 +50,7 @@ pub(super) async fn log_in(wire: &mut Wire<impl Transport>, login: &Login) -> Re
     let no_password = || QueryError::Client(format!("the server requires a password for `{user}`; set `password`"));
     let password = || login.password.as_deref().ok_or_else(no_password);
     send(wire, |out| frontend::startup_message([("user", user), ("database", database)], out)).await?;
-    // SCRAM takes two messages from the client, and the other methods take one.
+    // SCRAM needs three messages from the server (two requests and the final message). The other methods need fewer.
     for _ in 0..3 {
         match receive(wire).await? {
             Message::AuthenticationOk | Message::AuthenticationSaslFinal(_) => {
@@ -87,6 +87,7 @@ pub(super) async fn query(wire: &mut Wire<impl Transport>, sql: &str) -> Result<
     read_results(wire).await
 }
 
+/// Encodes a frontend message with `encode` and sends the message.
 async fn send(
     wire: &mut Wire<impl Transport>,
     encode: impl FnOnce(&mut BytesMut) -> io::Result<()>,
@@ -96,6 +97,7 @@ async fn send(
     Ok(wire.send(&message).await?)
 }
 
+/// Reads and parses the next backend message.
 async fn receive(wire: &mut Wire<impl Transport>) -> Result<Message, WireError> {
     // The length is checked here because `Message::parse` allocates as much memory as the header announces.
     let length = (&wire.peek(5).await?[1..]).get_u32() as usize;
@@ -110,7 +112,7 @@ fn invalid_message(error: impl std::fmt::Display) -> WireError {
 /// Reads messages until the server is ready for the next query.
 async fn read_results(wire: &mut Wire<impl Transport>) -> Result<QueryResult, QueryError> {
     let (mut result, mut failure) = (QueryResult::default(), None);
-    // The type of the first column and the rows of the current statement, if it returns rows.
+    // The type OID of the first column and the rows read so far, if the current statement returns rows.
     let mut current_result_set: Option<(u32, Vec<Json>)> = None;
     loop {
         match receive(wire).await? {
@@ -172,12 +174,13 @@ fn parse_row_count(tag: &str) -> Option<u64> {
     words.next_back()?.parse().ok()
 }
 
-/// Returns the error, and whether it ends the connection.
+/// Parses an `ErrorResponse` message. Returns the error and whether the error is fatal to the connection.
 fn parse_server_error(body: &ErrorResponseBody) -> Result<(QueryError, bool), WireError> {
     let fields = body.fields().map(|field| Ok((field.type_(), excerpt(&String::from_utf8_lossy(field.value_bytes())))));
     let fields: BTreeMap<u8, String> = fields.collect().map_err(invalid_message)?;
     let [code, message] = [b'C', b'M'].map(|kind| fields.get(&kind).map_or("", String::as_str));
-    // `S` is translated. Old servers and other implementations of the protocol do not send `V`.
+    // Prefer the severity in field `V`, because field `S` is localized. Old servers and other implementations of the
+    // protocol do not send `V`.
     let is_fatal = fields.get(&b'V').or(fields.get(&b'S')).is_none_or(|severity| severity != "ERROR");
     let class = if is_fatal { ErrorClass::Unknown } else { classify_error(code) };
     Ok((QueryError::Server(format!("{message} ({code})"), class), is_fatal))

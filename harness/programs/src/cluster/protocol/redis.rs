@@ -23,10 +23,12 @@ const ZERO_REPLY_SUCCESS_COMMANDS: &[&str] = &["HSET", "SADD", "ZADD", "SETBIT"]
 /// The options that make `ZADD` conditional.
 const ZADD_CONDITION_OPTIONS: &[&str] = &["NX", "XX", "GT", "LT"];
 
-/// Errors of a node that cannot serve the command now. A script gets them before its first write or not at all.
+/// Error codes that mean the node is temporarily unable to serve the command. A script can only get these errors before
+/// its first write.
 const UNAVAILABLE_ERROR_CODES: &[&str] = &["READONLY", "LOADING", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN", "BUSY"];
 
-/// Errors that reject a command before it runs. Other errors may come from a proxy or a module that timed out.
+/// Prefixes of the errors that Redis returns before it runs a command. Any other error may come from a proxy or a
+/// module that timed out.
 const REJECTION_ERROR_PREFIXES: &[&str] = &[
     "NOAUTH",
     "NOPERM",
@@ -61,7 +63,7 @@ fn classify_error(command: &str, error: &str) -> AttemptError {
     }
 }
 
-/// Decides the outcome of the command in `words` from its reply.
+/// Determines the outcome of a command from its reply. `words` holds the command name and its arguments.
 pub(crate) fn interpret(interpreter: &Interpreter<'_>, words: &[String], reply: Reply) -> Outcome {
     let contains_ignore_case = |list: &[&str], word: &String| list.iter().any(|name| word.eq_ignore_ascii_case(name));
     let zero_is_success = interpreter.intent == Intent::Write
@@ -74,7 +76,7 @@ pub(crate) fn interpret(interpreter: &Interpreter<'_>, words: &[String], reply: 
     }
 }
 
-/// A client with one connection to each node.
+/// A Redis client that keeps one connection to each node.
 pub(crate) struct Client {
     net: Net,
     port: u16,
@@ -88,7 +90,7 @@ impl Client {
         Client { net, port, login, request_timeout, connections: BTreeMap::new() }
     }
 
-    /// Runs one command.
+    /// Sends one command to `node` and returns the reply. Connects first if there is no open connection.
     pub(crate) async fn call(&mut self, node: &Arc<str>, words: &[String]) -> Result<Reply, CallError> {
         let expires_at = Instant::now() + self.request_timeout;
         let mut wire = match self.connections.remove(node) {
@@ -98,7 +100,8 @@ impl Client {
         let connection_error = |reason: String| CallError::Lost(format!("the connection to {node} broke: {reason}"));
         match timeout_at(expires_at, send_command(&mut wire, words)).await {
             Ok(Ok(reply)) => {
-                // Surplus bytes would be mistaken for the next reply.
+                // Reuse the connection only if no bytes are left over, because extra bytes would be mistaken for the
+                // next reply.
                 if !wire.has_unread_bytes() {
                     self.connections.insert(node.clone(), wire);
                 }
@@ -135,6 +138,7 @@ impl Client {
     }
 }
 
+/// Sends a command and reads its reply.
 async fn send_command(wire: &mut Wire<Stream>, words: &[impl AsRef<[u8]>]) -> Result<Reply, WireError> {
     let mut request = BytesMut::new();
     encode_request(words, &mut request);

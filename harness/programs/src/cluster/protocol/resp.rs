@@ -12,7 +12,7 @@ pub(crate) type Reply = Result<Json, String>;
 
 /// Reads one complete reply.
 pub(super) async fn read_reply(wire: &mut Wire<impl Transport>) -> Result<Reply, WireError> {
-    // The unfinished arrays with their lengths, outermost first.
+    // A stack of the partially read arrays and their declared lengths, outermost first.
     let mut open_arrays: Vec<(Vec<Json>, usize)> = Vec::new();
     let mut error = None;
     loop {
@@ -43,6 +43,7 @@ pub(super) async fn read_reply(wire: &mut Wire<impl Transport>) -> Result<Reply,
             }
             _ => return Err(malformed()),
         };
+        // Append the value to the innermost open array. A completed array becomes the next element of its parent.
         loop {
             let Some((mut items, length)) = open_arrays.pop() else { return Ok(error.map_or(Ok(value), Err)) };
             items.push(value);

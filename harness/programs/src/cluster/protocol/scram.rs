@@ -1,7 +1,8 @@
 //! The client side of SCRAM-SHA-256 (RFC 5802, RFC 7677) without channel binding.
 //!
-//! The implementation in `postgres-protocol` takes its nonce from the operating system, which would make runs nondeterministic.
-//! A fixed nonce is acceptable because the connection only leads to the server under test.
+//! The implementation in `postgres-protocol` gets its nonce from the operating system, which would make runs
+//! nondeterministic. This module uses a fixed nonce, which is acceptable because the client only connects to the server
+//! under test.
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;

@@ -45,7 +45,7 @@ pub(super) enum QueryError {
     Wire(#[from] WireError),
 }
 
-/// The effect of a statement that the server answered with an error.
+/// The effect of a statement for which the server returned an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ErrorClass {
     RolledBack,
@@ -56,13 +56,13 @@ pub(super) enum ErrorClass {
 
 /// A failed query or transaction.
 pub(crate) struct Failure {
-    /// The outcome according to the protocol.
+    /// The outcome as classified by the protocol's rules, before any overrides from the config.
     pub(crate) attempt_error: AttemptError,
-    /// The server's error message, which the config can classify differently.
+    /// The server's error message, if any. The config can match this message to override the outcome.
     pub(crate) message: Option<String>,
 }
 
-/// A client with one connection to each node.
+/// A SQL client that keeps one connection to each node.
 pub(crate) struct Client {
     net: Net,
     port: u16,
@@ -76,8 +76,10 @@ impl Client {
         Client { net, port, login, request_timeout, connections: BTreeMap::new() }
     }
 
-    /// Runs one query, or a transaction whose last query commits it. A failure is followed by a rollback or closes the
-    /// connection. Either one aborts a transaction whose commit was not sent.
+    /// Runs a single query, or a transaction whose last query is the commit.
+    ///
+    /// After a failure, the client either sends a rollback or closes the connection. Both actions abort a transaction
+    /// whose commit was not sent.
     pub(crate) async fn run(
         &mut self,
         node: &Arc<str>,
@@ -102,7 +104,8 @@ impl Client {
                 sent_count.set(sent_count.get() + 1);
                 match run_query(dialect, &mut wire, query).await {
                     Ok(result) => results.push(result),
-                    // Conflicts are frequent, and each new connection costs PostgreSQL a process.
+                    // Roll back and keep the connection. Conflicts are frequent, and PostgreSQL starts a process for
+                    // each new connection.
                     Err(error @ QueryError::Server(_, ErrorClass::RolledBack)) if queries.len() > 1 => {
                         let is_usable = run_query(dialect, &mut wire, "ROLLBACK").await.is_ok();
                         return Ok((is_usable.then_some(wire), Err(to_failure(error))));
@@ -110,7 +113,8 @@ impl Client {
                     Err(error) => return Err(to_failure(error)),
                 }
             }
-            // An open transaction would give the next request an old snapshot.
+            // Do not reuse a connection with an open transaction, because the next request would read from a stale
+            // snapshot.
             let is_usable = results.last().is_none_or(|result| !result.in_transaction);
             Ok((is_usable.then_some(wire), Ok(results)))
         };
@@ -137,7 +141,8 @@ async fn run_query(dialect: Dialect, wire: &mut Wire<Stream>, sql: &str) -> Resu
 }
 
 impl QueryError {
-    /// Decides the outcome, given that the first `sent_count` of the queries were sent.
+    /// Converts this error into a [`Failure`]. `sent_count` is the number of `queries` that were sent before the error
+    /// occurred.
     pub(super) fn classify(self, queries: &[String], sent_count: usize) -> Failure {
         let reason = self.to_string();
         let (class, message, indeterminate_error) = match self {
@@ -152,6 +157,7 @@ impl QueryError {
             _ if queries[..sent_count].iter().any(|sql| may_commit_before_failing(sql)) => {
                 AttemptError::Final(indeterminate_error)
             }
+            // The last query commits, so an unclassified error is indeterminate only if that query was sent.
             ErrorClass::Unknown if sent_count == queries.len() => AttemptError::Final(indeterminate_error),
             ErrorClass::Unavailable => AttemptError::Unavailable(CallError::Refused(reason)),
             ErrorClass::RolledBack | ErrorClass::Unknown => AttemptError::Final(CallError::Refused(reason)),
@@ -188,7 +194,8 @@ pub(crate) fn interpret_result(interpreter: &Interpreter<'_>, result: QueryResul
     interpreter.with_overrides(&text, || match intent {
         _ if intent.is_read() || request.has_selector() => interpreter
             .interpret_value(values.pop().ok_or_else(|| unreadable_response_error("the query has no result set"))?),
-        // Any of the statements could be the comparison, so all of them must agree.
+        // Any of the statements could be the comparison, so the outcome is definite only if all statements report the
+        // same effect.
         Intent::Cas => {
             let mut outcomes = counts
                 .into_iter()

@@ -1,4 +1,4 @@
-//! Splits SQL text into statements, just far enough to find their first keywords.
+//! A minimal SQL scanner that splits text into statements and finds the first keyword of each statement.
 
 /// Returns the first keyword of each statement in upper case. Comments and quoted text are skipped.
 pub(crate) fn leading_keywords(sql: &str) -> Vec<String> {
@@ -28,7 +28,8 @@ pub(crate) fn leading_keywords(sql: &str) -> Vec<String> {
     verbs
 }
 
-/// Returns whether `sql` can commit and then fail. A procedure can, and so can statements that follow a `COMMIT`.
+/// Returns whether `sql` can commit changes and then fail. This is possible if `sql` calls a procedure or has
+/// statements after a `COMMIT`.
 pub(super) fn may_commit_before_failing(sql: &str) -> bool {
     let verbs = leading_keywords(sql);
     verbs.iter().any(|verb| ["CALL", "DO", "EXECUTE", "XA"].contains(&verb.as_str()))

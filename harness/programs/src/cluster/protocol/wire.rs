@@ -14,6 +14,7 @@ pub(crate) const MAX_DEPTH: usize = 128;
 /// The maximum number of elements in a set or list that is read.
 pub(crate) const MAX_ELEMENTS: usize = 1_000_000;
 
+/// The buffer space to reserve before each read.
 const READ_CHUNK_BYTES: usize = 8 << 10;
 
 /// The reason why a response could not be read. The connection is unusable afterward.
@@ -39,7 +40,7 @@ impl WireError {
     }
 }
 
-/// A byte stream in both directions.
+/// A bidirectional byte stream.
 pub(super) trait Transport: AsyncRead + AsyncWrite + Unpin {}
 
 impl<S: AsyncRead + AsyncWrite + Unpin> Transport for S {}
@@ -48,7 +49,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Transport for S {}
 pub(super) struct Wire<S> {
     stream: S,
     read_buffer: BytesMut,
-    /// The number of bytes that the current response may still have.
+    /// The number of bytes that can still be read before the current response exceeds the size limit.
     budget_bytes: usize,
 }
 
@@ -63,12 +64,13 @@ impl<S: Transport> Wire<S> {
         Ok(self.stream.write_all(request).await?)
     }
 
-    /// Returns whether bytes were received that have not been consumed.
+    /// Returns whether the buffer contains bytes that have not been consumed.
     pub(super) fn has_unread_bytes(&self) -> bool {
         !self.read_buffer.is_empty()
     }
 
-    /// Returns the next `length` bytes without consuming them. A length over the limit fails without waiting for the bytes.
+    /// Returns the next `length` bytes without consuming them. Fails immediately if `length` exceeds the remaining size
+    /// limit.
     pub(super) async fn peek(&mut self, length: usize) -> Result<&[u8], WireError> {
         if length > self.budget_bytes {
             return Err(WireError::TooLarge);

@@ -1,4 +1,4 @@
-//! The real etcd, with both kinds of its reads.
+//! Built-in etcd clusters, with linearizable reads and with serializable reads.
 
 use netsplit_runtime::system::description::{Failure, STALE_READ_ANOMALIES, SystemDescription};
 
@@ -6,7 +6,7 @@ use super::{BuiltInServer, Citation, Server};
 
 const API_GUARANTEES_URL: &str = "https://etcd.io/docs/v3.5/learning/api_guarantees/";
 
-/// Is linearizable.
+/// etcd with its default reads, which are linearizable.
 pub(super) const ETCD: BuiltInServer = BuiltInServer {
     name: "etcd",
     about: "three etcd members that commit writes with Raft and confirm every read with a majority",
@@ -27,7 +27,7 @@ pub(super) const ETCD: BuiltInServer = BuiltInServer {
     },
 };
 
-/// Shows old values.
+/// etcd with `serializable` reads, which can return stale values.
 pub(super) const SERIALIZABLE: BuiltInServer = BuiltInServer {
     name: "etcd-serializable",
     about: "`etcd` with `serializable` reads, which each member serves from its local state",

@@ -1,11 +1,11 @@
-//! The lock of the real etcd, as it is used, and as it has to be.
+//! Built-in clusters that test etcd's distributed lock, with and without fencing.
 
 use netsplit_runtime::system::description::{Failure, SystemDescription};
 
 use super::etcd::ETCD;
 use super::{BuiltInServer, Citation};
 
-/// Believes that it holds the lock.
+/// Clients assume that they still hold the lock when they write, so an expired lease can cause a lost update.
 pub(super) const UNFENCED: BuiltInServer = BuiltInServer {
     name: "etcd-lock",
     about: "three etcd members; each client takes etcd's lock, reads a counter, writes the incremented value and releases the lock",
@@ -37,7 +37,7 @@ pub(super) const UNFENCED: BuiltInServer = BuiltInServer {
     ..ETCD
 };
 
-/// Writes only while it holds the lock.
+/// Clients write in a transaction that succeeds only while they hold the lock.
 pub(super) const FENCED: BuiltInServer = BuiltInServer {
     name: "etcd-lock-fenced",
     about: "`etcd-lock` with writes that only succeed while the client holds the lock",

@@ -1,10 +1,10 @@
-//! The real `MariaDB` as a Galera cluster, in which every node takes writes.
+//! Built-in `MariaDB` Galera clusters, in which every node accepts writes.
 
 use netsplit_runtime::system::description::{Failure, STALE_READ_ANOMALIES, SystemDescription};
 
 use super::{BuiltInServer, Citation, Server};
 
-/// Shows old values.
+/// Galera with `wsrep_sync_wait = 0`, which allows stale reads.
 pub(super) const DEFAULT: BuiltInServer = BuiltInServer {
     name: "galera",
     about: "three MariaDB Galera nodes that agree on the commit order and serve reads from local state",
@@ -42,7 +42,7 @@ pub(super) const DEFAULT: BuiltInServer = BuiltInServer {
     },
 };
 
-/// Applies all that it knows of before it answers.
+/// Galera with `wsrep_sync_wait = 1`, so a node applies all earlier commits before it serves a read.
 pub(super) const SYNC_WAIT: BuiltInServer = BuiltInServer {
     name: "galera-sync-wait",
     about: "`galera` with `wsrep_sync_wait = 1`",

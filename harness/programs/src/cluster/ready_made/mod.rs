@@ -1,4 +1,5 @@
-//! Clusters of well-known programs, described by files of netsplit's own. The programs are those that are installed.
+//! Built-in cluster configs for well-known servers. netsplit provides the config files, and the servers must be
+//! installed on the host.
 
 mod etcd;
 mod etcd_lock;
@@ -15,7 +16,7 @@ mod zookeeper;
 pub use crate::compat::in_cluster_ready_made::*;
 pub use netsplit_core::cluster::ready_made::{BuiltInServer, Citation, Server};
 
-/// All of them.
+/// All built-in cluster configs.
 pub const BUILT_IN_CLUSTERS: &[BuiltInServer] = &[
     redis::SENTINEL,
     redis::FSYNC_ALWAYS,
@@ -45,7 +46,8 @@ pub const BUILT_IN_CLUSTERS: &[BuiltInServer] = &[
     galera::SYNC_WAIT,
 ];
 
-/// Those that capsules of released versions name, and that are started otherwise now.
+/// Built-in configs from earlier releases that start their servers differently than the current configs do. Capsules
+/// from those releases still refer to these configs.
 pub(super) const LEGACY_CLUSTERS: &[BuiltInServer] = &[
     BuiltInServer { text: include_str!("postgres-0.2.0.toml"), ..postgres::SERIALIZABLE },
     BuiltInServer { text: include_str!("postgres-0.2.0.toml"), ..postgres::READ_COMMITTED },

@@ -1,10 +1,10 @@
-//! The real `MongoDB` as a replica set, with two of its write concerns and three of its read concerns.
+//! Built-in `MongoDB` replica sets that cover two write concerns and three read concerns.
 
 use netsplit_runtime::system::description::{Failure, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
 
 use super::{BuiltInServer, Citation, Server};
 
-/// Acknowledges what only the primary has.
+/// Write concern `w: 1`. The primary acknowledges a write before it is replicated.
 pub(super) const WRITE_CONCERN_ONE: BuiltInServer = BuiltInServer {
     name: "mongodb",
     about: "a three-member MongoDB replica set in which the primary alone acknowledges writes (`w: 1`)",
@@ -42,7 +42,7 @@ pub(super) const WRITE_CONCERN_ONE: BuiltInServer = BuiltInServer {
     },
 };
 
-/// Acknowledges what a majority has.
+/// Write concern `majority`. A write is acknowledged once a majority of the members has stored it.
 pub(super) const MAJORITY: BuiltInServer = BuiltInServer {
     name: "mongodb-majority",
     about: "`mongodb` with write concern `majority` and read concern `majority`",
@@ -56,11 +56,11 @@ pub(super) const MAJORITY: BuiltInServer = BuiltInServer {
     ..WRITE_CONCERN_ONE
 };
 
-/// The parts of the file that make it one of linearizable registers.
+/// Text replacements that make the config test linearizable registers instead of an eventually consistent set.
 const REQUIRE_LINEARIZABILITY: (&str, &str) = ("promises = \"eventual\"", "");
 const USE_REGISTER_WORKLOAD: (&str, &str) = ("[\"set\"]", "[\"registers\"]");
 
-/// Shows what the member has that is asked.
+/// Read concern `local`. A read returns the local state of the member that receives it.
 pub(super) const LOCAL_READS: BuiltInServer = BuiltInServer {
     name: "mongodb-local-reads",
     about: "registers in `mongodb-majority`, read from any member with read concern `local`",
@@ -96,7 +96,7 @@ pub(super) const LOCAL_READS: BuiltInServer = BuiltInServer {
     ..WRITE_CONCERN_ONE
 };
 
-/// Shows what the member knows that a majority has.
+/// Read concern `majority`. A read returns the latest value that the member knows to be majority-committed.
 pub(super) const MAJORITY_READS: BuiltInServer = BuiltInServer {
     name: "mongodb-majority-reads",
     about: "`mongodb-local-reads` with read concern `majority`: a value that was read is never rolled back, but it can be stale",
@@ -110,7 +110,7 @@ pub(super) const MAJORITY_READS: BuiltInServer = BuiltInServer {
     ..LOCAL_READS
 };
 
-/// Asks a majority for every read.
+/// Read concern `linearizable`. The primary confirms every read with a majority.
 pub(super) const LINEARIZABLE: BuiltInServer = BuiltInServer {
     name: "mongodb-linearizable",
     about: "`mongodb-local-reads` with read concern `linearizable`, served by the primary",

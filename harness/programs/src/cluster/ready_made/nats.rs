@@ -1,10 +1,10 @@
-//! The real NATS with `JetStream`, its log of messages.
+//! Built-in NATS clusters with `JetStream`, the persistent message log of NATS.
 
 use netsplit_runtime::system::description::{Failure, LOST_WRITE_ANOMALIES, SystemDescription};
 
 use super::{BuiltInServer, Citation, Server};
 
-/// Syncs its files every two minutes.
+/// NATS with the default `sync_interval`, which syncs files to disk every two minutes.
 pub(super) const DEFAULT: BuiltInServer = BuiltInServer {
     name: "nats",
     about: "three NATS servers with a replicated JetStream stream, which is synced to disk every two minutes by default",
@@ -43,7 +43,7 @@ pub(super) const DEFAULT: BuiltInServer = BuiltInServer {
     },
 };
 
-/// Syncs before it answers.
+/// NATS with `sync_interval: always`, which syncs each message to disk before acknowledging it.
 pub(super) const SYNC_ALWAYS: BuiltInServer = BuiltInServer {
     name: "nats-always",
     about: "`nats` with `sync_interval: always`, which requires version 2.10 or later",

@@ -1,4 +1,4 @@
-//! The real PostgreSQL: at two of its levels of isolation, and with standbys that clients read from.
+//! Built-in PostgreSQL configs: a single server at two isolation levels, and a primary with standbys that serve reads.
 
 use netsplit_runtime::system::description::{CYCLE, Failure, STALE_READ_ANOMALIES, SystemDescription};
 
@@ -6,7 +6,7 @@ use super::{BuiltInServer, Citation, Server};
 
 const ISOLATION_DOCS_URL: &str = "https://www.postgresql.org/docs/15/transaction-iso.html";
 
-/// Keeps its transactions apart.
+/// A single server with serializable isolation.
 pub(super) const SERIALIZABLE: BuiltInServer = BuiltInServer {
     name: "postgres",
     about: "one PostgreSQL server with serializable transactions",
@@ -34,7 +34,7 @@ pub(super) const SERIALIZABLE: BuiltInServer = BuiltInServer {
     },
 };
 
-/// Shows halves of others' transactions.
+/// A single server with read committed isolation. A transaction can see only part of another transaction's writes.
 pub(super) const READ_COMMITTED: BuiltInServer = BuiltInServer {
     name: "postgres-read-committed",
     about: "`postgres` with its default isolation level, read committed",
@@ -67,7 +67,7 @@ pub(super) const READ_COMMITTED: BuiltInServer = BuiltInServer {
 
 const HOT_STANDBY_DOCS_URL: &str = "https://www.postgresql.org/docs/15/hot-standby.html";
 
-/// Shows old values at its standbys.
+/// A primary with asynchronous standbys, which can return stale values.
 pub(super) const STANDBY: BuiltInServer = BuiltInServer {
     name: "postgres-standby",
     about: "a PostgreSQL primary with two asynchronous standbys that serve reads",
@@ -98,7 +98,8 @@ pub(super) const STANDBY: BuiltInServer = BuiltInServer {
     ..SERIALIZABLE
 };
 
-/// Shows all that is acknowledged, everywhere, and what is not yet at some nodes only.
+/// A primary with synchronous standbys. An acknowledged write is visible on every node, but an unacknowledged write may
+/// be visible on only some nodes.
 pub(super) const SYNCHRONOUS: BuiltInServer = BuiltInServer {
     name: "postgres-synchronous",
     about: "`postgres-standby` with commits that wait until both standbys have applied them (`remote_apply`)",
@@ -125,7 +126,7 @@ pub(super) const SYNCHRONOUS: BuiltInServer = BuiltInServer {
     ..STANDBY
 };
 
-/// Answers at its primary alone.
+/// The primary without standbys. It serves all reads and writes.
 pub(super) const PRIMARY: BuiltInServer = BuiltInServer {
     name: "postgres-primary",
     about: "only the primary of `postgres-standby`, which serves all reads and writes",

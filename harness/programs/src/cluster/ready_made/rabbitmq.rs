@@ -1,10 +1,10 @@
-//! The real `RabbitMQ` with quorum queues.
+//! The built-in `RabbitMQ` cluster, which uses quorum queues.
 
 use netsplit_runtime::system::description::SystemDescription;
 
 use super::{BuiltInServer, Citation, Server};
 
-/// Confirms what a majority has.
+/// Quorum queues, which confirm a message once a majority of the nodes has stored it.
 pub(super) const QUORUM: BuiltInServer = BuiltInServer {
     name: "rabbitmq",
     about: "three RabbitMQ nodes with quorum queues and publisher confirms",

@@ -1,14 +1,14 @@
-//! The real Redis, alone and with Sentinel.
+//! Built-in Redis configs: a standalone server, and replication with Sentinel.
 
 use netsplit_runtime::system::description::{Failure, LOST_WRITE_ANOMALIES, SystemDescription};
 
 use super::{BuiltInServer, Citation, Server};
 
-/// The program.
+/// The Redis server's name, version command and install command.
 pub(crate) const REDIS: Server =
     Server { name: "Redis", version: &["redis-server", "--version"], install: "`apt-get install redis-server`" };
 
-/// Loses acknowledged writes at a failover.
+/// Redis with Sentinel, which can lose acknowledged writes during a failover.
 pub(super) const SENTINEL: BuiltInServer = BuiltInServer {
     name: "redis-sentinel",
     about: "three Redis servers and three Sentinels, which promote a replica when the master is unreachable",
@@ -45,7 +45,7 @@ pub(super) const SENTINEL: BuiltInServer = BuiltInServer {
 
 const PERSISTENCE_DOCS_URL: &str = "https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/";
 
-/// Keeps what it acknowledged.
+/// A standalone server with `appendfsync always`, so acknowledged writes are durable.
 pub(super) const FSYNC_ALWAYS: BuiltInServer = BuiltInServer {
     name: "redis-server",
     about: "one Redis server that syncs every write to disk before it responds",
@@ -65,7 +65,7 @@ pub(super) const FSYNC_ALWAYS: BuiltInServer = BuiltInServer {
     },
 };
 
-/// Loses what it acknowledged within the last second.
+/// A standalone server with `appendfsync everysec`. A power loss can lose about the last second of acknowledged writes.
 pub(super) const FSYNC_EVERYSEC: BuiltInServer = BuiltInServer {
     name: "redis-server-everysec",
     about: "`redis-server` with `appendfsync everysec`, which is the default",

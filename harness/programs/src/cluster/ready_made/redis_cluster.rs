@@ -1,4 +1,4 @@
-//! The real Redis as a cluster, which shards its keys and replaces masters by itself.
+//! The built-in Redis Cluster, which shards its keys and fails over automatically.
 
 use netsplit_runtime::system::description::{Failure, LOST_WRITE_ANOMALIES, SystemDescription};
 
@@ -8,7 +8,7 @@ use super::{BuiltInServer, Citation};
 const WRITE_SAFETY_DOCS_URL: &str =
     "https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#write-safety";
 
-/// Loses acknowledged writes at a failover.
+/// Redis Cluster, which can lose acknowledged writes during a failover.
 pub(super) const CLUSTER: BuiltInServer = BuiltInServer {
     name: "redis-cluster",
     about: "a Redis Cluster with three masters, each with one replica for failover",

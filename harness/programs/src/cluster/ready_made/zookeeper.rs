@@ -1,4 +1,4 @@
-//! The real `ZooKeeper`, with three ways to read.
+//! Built-in `ZooKeeper` clusters with three read modes: a plain read, a read after `sync`, and a read after a write.
 
 use netsplit_runtime::system::description::{Failure, STALE_READ_ANOMALIES, SystemDescription};
 
@@ -7,7 +7,7 @@ use super::{BuiltInServer, Citation, Server};
 const WRITE_FIRST_FIX: &str = "Perform a write before each read, because a write needs a majority. `sync` only contacts the leader, which may have been deposed.";
 const WRITE_FIRST_COST: &str = "Every read needs a round trip to a majority and an fsync.";
 
-/// Shows old values.
+/// Each server serves reads from its local state, so reads can be stale.
 pub(super) const PLAIN_READS: BuiltInServer = BuiltInServer {
     name: "zookeeper",
     about: "three ZooKeeper servers that commit writes with a majority and serve reads from local state",
@@ -45,7 +45,7 @@ pub(super) const PLAIN_READS: BuiltInServer = BuiltInServer {
     },
 };
 
-/// Catches up before it answers.
+/// Clients call `sync` before each read, so the server catches up with the leader before it responds.
 pub(super) const READ_AFTER_SYNC: BuiltInServer = BuiltInServer {
     name: "zookeeper-sync",
     about: "`zookeeper` with a `sync` before every read",
@@ -72,7 +72,7 @@ pub(super) const READ_AFTER_SYNC: BuiltInServer = BuiltInServer {
     ..PLAIN_READS
 };
 
-/// Is linearizable.
+/// Clients perform a write before each read, which makes reads linearizable.
 pub(super) const READ_AFTER_WRITE: BuiltInServer = BuiltInServer {
     name: "zookeeper-write-first",
     about: "`zookeeper` with a write to another znode before every read",

@@ -69,13 +69,14 @@ pub(super) fn decode_steps(op: &Op, value: Option<Json>) -> Result<Value, CallEr
     Ok(Op::new(&op.f, steps.collect::<Result<Vec<_>, CallError>>()?).value())
 }
 
-/// One step on a list: `["append", KEY, NUMBER]` or `["r", KEY, null]`.
+/// One step of a list operation: `["append", KEY, NUMBER]` or `["r", KEY, null]`.
 pub(super) struct Step<'o> {
     is_append: bool,
     placeholder_values: RequestArgs<'o>,
 }
 
 impl<'o> Step<'o> {
+    /// Parses a step from its JSON form. Returns `None` if the step is malformed.
     pub(super) fn from_json(step: &'o Json) -> Option<Step<'o>> {
         match step.as_array()?.get(..3)? {
             [Json::String(f), Json::String(key), value] => Some(Step {
@@ -86,7 +87,7 @@ impl<'o> Step<'o> {
         }
     }
 
-    /// Chooses the request for this step.
+    /// Returns the request to send for this step, with its intent and placeholder values.
     pub(super) fn request(&self, append: &'o Request, read: &'o Request) -> (&'o Request, Intent, RequestArgs<'o>) {
         if self.is_append {
             (append, Intent::Write, self.placeholder_values)
@@ -95,7 +96,7 @@ impl<'o> Step<'o> {
         }
     }
 
-    /// The step with what it read.
+    /// Returns the completed step as JSON for the history. A read step includes the list from the response.
     pub(super) fn to_completed_json(&self, response: Option<Json>) -> Result<Json, CallError> {
         let key = self.placeholder_values.key;
         if self.is_append {

@@ -31,7 +31,8 @@ use super::request::Request;
 use super::requester::Requester;
 use super::{ClusterView, ProgramCluster};
 
-/// Declares the definition of each [`ClientWorkload`] and the list of all definitions, so that the two cannot disagree.
+/// Generates both the mapping from each [`ClientWorkload`] variant to its definition and the list of all definitions,
+/// so that the two stay in sync.
 macro_rules! workloads {
     ($($variant:ident => $definition:path,)*) => {
         /// Returns the definition of a workload.
@@ -58,14 +59,14 @@ workloads! {
     ExactlyOnceQueue => queue::EXACTLY_ONCE_QUEUE,
 }
 
-/// Generates the clients' scripts for a given choice of keys.
+/// A function that generates the clients' scripts for a given key configuration.
 pub(super) type ScriptGenerator = fn(&mut ChaCha8Rng, &Shape, KeyDistribution) -> Vec<Script>;
 
 /// Everything that netsplit needs to run one workload against real programs.
 pub(super) struct Definition {
     /// The name, the operations and the checkers. The name is also the name of the request table, if there is one.
     pub(super) workload: Workload,
-    /// The keys of seed 0 and the generator that uses them. `None` if seeds do not vary the keys.
+    /// The key configuration for seed 0, and the script generator that uses it. `None` if the keys do not vary by seed.
     pub(super) keys: Option<(KeyDistribution, ScriptGenerator)>,
     /// Converts the `value` of a client program's `ok` response to the value in the history. A missing or null
     /// `value` is passed as `None`.
@@ -88,7 +89,8 @@ pub(super) trait RequestTable {
     /// Returns all requests of the table, each with its TOML key and its intent.
     fn requests_mut(&mut self) -> Vec<(&'static str, Intent, &mut Request)>;
 
-    /// Checks that the table can run at all. Unlike [`RequestTable::validate_request`], this also applies to capsules.
+    /// Checks that the table is runnable. Unlike [`RequestTable::validate_request`], this check also applies to
+    /// capsules.
     fn validate(&self) -> Result<(), String> {
         Ok(())
     }
@@ -99,7 +101,7 @@ pub(super) trait RequestTable {
     /// Performs one operation by sending requests, starting at `node`.
     fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a>;
 
-    /// Returns a copy of the table for a client to own.
+    /// Returns a boxed clone of the table, so that a client can own it.
     fn clone_boxed(&self) -> Box<dyn RequestTable>;
 }
 
@@ -119,7 +121,8 @@ impl Definition {
     }
 }
 
-/// The client of such a workload where no cluster says by which requests it asks: see [`ClusterView::client`].
+/// A placeholder client that fails every operation. It is used when no cluster config defines the workload's requests.
+/// See [`ClusterView::client`] for the real client.
 struct PlaceholderClient;
 
 impl Client for PlaceholderClient {
@@ -132,6 +135,7 @@ fn placeholder_client(_: Net, _: Duration) -> Box<dyn Client> {
     Box::new(PlaceholderClient)
 }
 
+/// Builds the error for an operation that has no request in the config.
 fn unknown_operation_error(op: &Op) -> CallError {
     CallError::NotSent(format!("the cluster's file has no `{}` for this workload", op.f))
 }
@@ -159,14 +163,14 @@ impl ClusterView<'_> {
         self.request_tables().find_map(|(name, table)| (name == workload).then_some(table))
     }
 
-    /// All that clients send.
+    /// Returns the requests that clients send: the workload requests, the health check and the discovery request.
     pub(super) fn requests(&self) -> impl Iterator<Item = &Request> {
         let tables = self.workloads().into_iter().filter_map(|workload| self.request_table(workload.name));
         let workload_requests = tables.flat_map(RequestTable::requests);
         workload_requests.chain(&self.ready).chain(self.discover.iter().map(|discover| &discover.ask))
     }
 
-    /// What its clients can do, in the order in which it is chosen.
+    /// Returns the workloads that the config supports, in order of preference.
     pub(crate) fn workloads(&self) -> Vec<&'static Workload> {
         if let Some(maelstrom) = &self.maelstrom {
             return vec![crate::maelstrom::workloads::for_kind(maelstrom.workload)];
@@ -187,7 +191,7 @@ impl ClusterView<'_> {
     }
 }
 
-/// Whether it is the client of this workload.
+/// Returns whether the client program implements `workload`.
 pub(crate) fn implements_workload(client: &ClientProgram, workload: &Workload) -> bool {
     client.does.iter().any(|kind| definition_of(*kind).workload.name == workload.name)
 }

@@ -28,7 +28,7 @@ pub(super) static SET: Definition = Definition {
     }),
 };
 
-/// At most this many elements of a set are looked for at the same time.
+/// The maximum number of concurrent membership lookups when a set is read one element at a time.
 const MAX_CONCURRENT_LOOKUPS: usize = 32;
 
 impl RequestTable for Set {

@@ -1,4 +1,4 @@
-//! What somebody does wrong who writes a first node is told in words, with the node's last lines.
+//! Tests that common beginner mistakes in a node are reported clearly, together with the node's last log lines.
 
 use netsplit_checker::Evidence;
 
@@ -8,7 +8,7 @@ use netsplit_programs::maelstrom::Maelstrom;
 use netsplit_programs::maelstrom::options::Kind;
 use netsplit_report::Report;
 
-/// The beginning of a node that answers what `answer` says: a body, or nothing.
+/// The start of a Python node. Each test appends the code that handles a message.
 const SCRIPT_PRELUDE: &str = "
 import json, sys
 def reply(message, **body):
@@ -20,7 +20,7 @@ for line in sys.stdin:
     print('got', body['type'], file=sys.stderr, flush=True)
 ";
 
-/// The first finding of a run whose nodes do this for each message.
+/// Returns the first finding of a run whose nodes execute `code` for each message.
 fn first_finding(code: &str) -> Option<Evidence> {
     let script = format!("{SCRIPT_PRELUDE}{code}");
     let trial = run(Maelstrom::new(Kind::Echo), &[PYTHON, "-c", &script], 0);

@@ -1,4 +1,5 @@
-//! Two runs of a seed are equal, in one process and in two, and a capsule has all that a run needs.
+//! Tests that runs of the same seed are identical, within a process and across processes, and that a plan is
+//! self-contained.
 
 use std::process::Command;
 
@@ -10,7 +11,7 @@ use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
 
-/// Set in the process that runs the case for a test in another one.
+/// The environment variable that marks the child process of the cross-process test.
 const CHILD_ENV_VAR: &str = "NETSPLIT_TEST_ALONE";
 
 #[test]

@@ -1,4 +1,4 @@
-//! Every error code is a legal response, so a correct node stays valid when it returns some.
+//! Tests that a correct node stays valid when it returns errors, because every error code is a legal response.
 
 use std::time::Duration;
 

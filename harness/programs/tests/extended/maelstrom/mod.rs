@@ -24,7 +24,7 @@ use netsplit_programs::maelstrom::options::Kind;
 
 const NODE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/extended/maelstrom/node.py");
 
-/// A run of ten seconds with cuts, of three nodes that run this command.
+/// Runs `command` on three nodes for ten seconds, with partitions.
 fn run(options: Maelstrom, command: &[&str], seed: u64) -> Trial {
     let command: Vec<String> = command.iter().map(|&word| word.to_owned()).collect();
     let cluster = options.cluster(&command, 3);
@@ -46,7 +46,7 @@ fn run_program(program: &[&str], workload: &str, is_buggy: bool, seed: u64) -> T
     run(Maelstrom::new(kind), &[program, &[workload], buggy_arg].concat(), seed)
 }
 
-/// The nodes of `node.rs`, compiled.
+/// The temporary directory and the path of the compiled `node.rs` executable.
 static RUST_NODE: LazyLock<(TempDir, String)> = LazyLock::new(|| {
     let dir = tempfile::tempdir().unwrap();
     let program = dir.path().join("node").display().to_string();
@@ -57,7 +57,7 @@ static RUST_NODE: LazyLock<(TempDir, String)> = LazyLock::new(|| {
     (dir, program)
 });
 
-/// The right nodes of a workload hold, and the wrong ones are found by this checker, in both languages.
+/// Asserts that the correct nodes of `workload` pass and that `checker` catches the buggy nodes, in both languages.
 fn check(workload: &str, checker: &str) {
     require(PYTHON);
     for program in [&[PYTHON, NODE][..], &[&RUST_NODE.1]] {
@@ -86,7 +86,7 @@ fn messages_queued_on_a_throttled_link_arrive_after_healing() {
     let schedule = vec![Step { id: 0, at_ms: case.start_ms + 1000, lasts_ms: 2000, mid_sync: false, fault }];
     let trial = Trial::run(case.with_plan(Plan { schedule, ..case.plan.clone() }).unwrap()).unwrap();
     assert!(trial.results.effects[0].is_effective(), "no message was queued");
-    // At ten bytes a second no request would arrive within its deadline.
+    // At ten bytes per second, a request can meet its timeout only if the queue drains when the link heals.
     assert_eq!(trial.results.stats.overall.info, 0);
 }
 

@@ -1,4 +1,5 @@
-//! Terms from their external format. What is too long, too deep or not known ends the reading, and is shown as `…`.
+//! Decodes Erlang's external term format. Decoding stops at a term that is too long, too deeply nested or of an unknown
+//! type, and that term is shown as `…`.
 
 use super::term::{Term, comma_separated, short_node_name};
 use crate::readers::cursor::{Cursor, lossy_string};
@@ -32,13 +33,13 @@ const V4_PORT_EXT: u8 = 120;
 
 const MAX_DEPTH: usize = 32;
 const MAX_TERMS: usize = 2000;
-/// Of a binary that is no text.
+/// The maximum size of a non-text binary whose bytes are shown. For a larger binary, only the size is shown.
 const MAX_DISPLAYED_BYTES: usize = 16;
 
-/// Reads the terms of one message.
+/// Decodes the terms of one message.
 pub(super) struct Decoder<'b> {
     bytes: Cursor<'b>,
-    /// Those of the message's header.
+    /// The atoms listed in the message's distribution header.
     atoms: &'b [String],
     depth: usize,
     term_count: usize,
@@ -50,7 +51,8 @@ impl<'b> Decoder<'b> {
         Decoder { bytes, atoms, depth: 0, term_count: 0, has_stopped: false }
     }
 
-    /// The next one.
+    /// Decodes the next term. Returns [`Term::Missing`] if the term is invalid or exceeds a limit, or if decoding has
+    /// already stopped.
     pub(super) fn next_term(&mut self) -> Term {
         self.term_count += 1;
         self.depth += 1;
@@ -80,7 +82,8 @@ impl<'b> Decoder<'b> {
             MAP_EXT => Term::Map(self.decode_sequence(4, |decoder| (decoder.next_term(), decoder.next_term()))?),
             NIL_EXT => Term::List(Vec::new(), None),
             LIST_EXT => self.decode_list()?,
-            // Not as a text: what clients write are numbers, and a list of small ones is sent like this.
+            // Show this as a list of integers, not as text. Clients write numbers, and Erlang uses this encoding for
+            // lists of small integers.
             STRING_EXT => Term::List(
                 self.bytes.read_length_prefixed(2)?.iter().map(|&byte| Term::Integer(byte.into())).collect(),
                 None,
@@ -119,7 +122,7 @@ impl<'b> Decoder<'b> {
         ))
     }
 
-    /// A term of which only enough is shown to know it again.
+    /// Decodes an opaque term, such as a PID or a reference, into just enough text to identify it.
     fn decode_opaque(&mut self, tag: u8) -> Option<String> {
         Some(match tag {
             NEW_PID_EXT => {
@@ -151,7 +154,7 @@ impl<'b> Decoder<'b> {
         })
     }
 
-    /// That of a node or a function.
+    /// Decodes an atom that names a node or a function.
     fn decode_name(&mut self) -> Option<String> {
         let Term::Atom(name) = self.next_term() else { return None };
         Some(short_node_name(&name).escape_debug().to_string())

@@ -1,7 +1,10 @@
-//! Distributed Erlang, in Elixir's notation: `PingPong.Consumer ← cast {:ping, "k10", 5, :n1}`.
+//! Decodes the Erlang distribution protocol into Elixir notation, such as
+//! `PingPong.Consumer ← cast {:ping, "k10", 5, :n1}`.
 //!
-//! Source: Erlang/OTP, ERTS User's Guide, "Distribution Protocol" and "External Term Format". An atom is spelled out only the first time
-//! that it crosses a connection; after that it is an index into a cache, which this reader keeps as the receiver does.
+//! Source: Erlang/OTP, ERTS User's Guide, "Distribution Protocol" and "External Term Format".
+//!
+//! An atom is sent in full only the first time it is used on a connection. Later messages refer to it by a cache index,
+//! so this reader maintains the same atom cache as the receiver.
 
 mod decode;
 mod signal;
@@ -18,7 +21,8 @@ const FIRST_FRAGMENT: u8 = 69;
 const LATER_FRAGMENT: u8 = 70;
 const PASS_THROUGH: u8 = 112;
 
-/// An atom has at most 255 characters. A cached atom is copied for every reference, so a longer one would multiply the input.
+/// The maximum size of an atom, which has at most 255 characters. A cached atom is copied for every reference, so
+/// without this limit a small input could use a large amount of memory.
 const MAX_ATOM_BYTES: usize = 4 * 255;
 
 pub(super) fn recognize(side: Side, bytes: &[u8]) -> Option<Box<dyn Reader>> {
@@ -27,7 +31,7 @@ pub(super) fn recognize(side: Side, bytes: &[u8]) -> Option<Box<dyn Reader>> {
     (side == Side::Client && packet.0.is_empty() && name.contains(&b'@')).then(|| Box::new(Erlang::default()) as _)
 }
 
-/// The name in the first message of a handshake, of version 6 or 5.
+/// Returns the sender's node name from the first message of a version 5 or version 6 handshake.
 fn sender_name(message: &[u8]) -> Option<&[u8]> {
     match message {
         [b'N', rest @ ..] => Cursor(rest.get(12..)?).read_length_prefixed(2),
@@ -39,11 +43,12 @@ fn sender_name(message: &[u8]) -> Option<&[u8]> {
 #[derive(Default)]
 struct Erlang([Direction; 2]);
 
+/// The decoder state for one direction of a connection.
 #[derive(Default)]
 struct Direction {
-    /// The sender has done its part of the handshake.
+    /// Whether the sender has completed its part of the handshake.
     is_connected: bool,
-    /// By segment and index.
+    /// The atom cache, keyed by segment and index.
     atom_cache: BTreeMap<(u8, u8), String>,
 }
 
@@ -87,13 +92,13 @@ impl Direction {
         Some(signal::format_signal(&decoder.next_term(), &decoder.next_term()))
     }
 
-    /// The atoms that a header lists for its message.
+    /// Reads the atoms listed in a distribution header, and adds new atoms to the cache.
     fn read_header_atoms(&mut self, header: &mut Cursor<'_>) -> Option<Vec<String>> {
         let count = header.read_uint(1)?;
         if count == 0 {
             return Some(Vec::new());
         }
-        // Half a byte for each atom, and one more that says how wide lengths are.
+        // The header has four flag bits per atom, followed by four bits that give the width of the length fields.
         let flag_bytes = header.take(count / 2 + 1)?;
         let flags = |index: usize| flag_bytes[index / 2] >> (index % 2 * 4);
         let width_bytes = 1 + usize::from(flags(count) & 1);

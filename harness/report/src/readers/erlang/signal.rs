@@ -1,15 +1,16 @@
-//! What one process does to another: messages, links, monitors, exits and spawns.
+//! Formats the signals that Erlang processes send to each other: messages, links, monitors, exits and spawns.
 
 use super::term::Term::{self, Atom, Integer, List, Missing, Tuple};
 use super::term::comma_separated;
 
-/// `{37, Flags, From, To}`, with an optional trace token. Since OTP 28 it carries messages to aliases and priority messages.
+/// The control message `{37, Flags, From, To}`, with an optional trace token. Since OTP 28, it carries priority
+/// messages and messages to aliases.
 const ALTACT_SIG_SEND: i128 = 37;
 
 /// The flag that marks an [`ALTACT_SIG_SEND`] as an exit signal, whose reason is the payload.
 const EXIT_FLAG: i128 = 1 << 4;
 
-/// The text of a control message with the term that follows it. One that is not known is shown as it is.
+/// Formats a control message and its payload. An unknown control message is shown as a raw term.
 pub(super) fn format_signal(control: &Term, payload: &Term) -> String {
     format_known_signal(control, payload).unwrap_or_else(|| match payload {
         Missing => format!("signal {control}"),
@@ -17,11 +18,12 @@ pub(super) fn format_signal(control: &Term, payload: &Term) -> String {
     })
 }
 
-/// Most signals have a second number, for their form with a trace token.
+/// Formats a control message with a known opcode, or returns `None`. Most signals have a second opcode for their
+/// variant with a trace token.
 fn format_known_signal(control: &Term, payload: &Term) -> Option<String> {
     let Tuple(fields) = control else { return None };
     let [Integer(opcode), fields @ ..] = &fields[..] else { return None };
-    // Since OTP 22 the reason of an exit follows the control message.
+    // Since OTP 22, the exit reason is sent as the payload after the control message.
     let reason = if (24..=28).contains(opcode) { payload } else { fields.last()? };
     Some(match (*opcode, fields) {
         (2 | 12 | 22 | 23, [_, to, ..]) | (6 | 16, [_, _, to, ..]) => format!("{to} ← {}", format_message(payload)),
@@ -45,7 +47,7 @@ fn format_known_signal(control: &Term, payload: &Term) -> Option<String> {
     })
 }
 
-/// Without what `gen_server` wraps it in.
+/// Formats a message, replacing the `gen_server` wrapper with `cast` or `call`.
 fn format_message(message: &Term) -> String {
     let Tuple(items) = message else { return message.to_string() };
     match &items[..] {
@@ -55,7 +57,7 @@ fn format_message(message: &Term) -> String {
     }
 }
 
-/// The answer to a call, which is tagged `[:alias | ref]`.
+/// Formats the reply to a call, which is tagged `[:alias | ref]`. Returns `None` for any other message.
 fn format_reply(message: &Term) -> Option<String> {
     let Tuple(items) = message else { return None };
     let [List(tag, Some(_)), response] = &items[..] else { return None };

@@ -1,19 +1,19 @@
-//! Erlang's terms, shown much as Elixir's `inspect` does.
+//! Erlang terms, formatted similarly to Elixir's `inspect`.
 
 use std::fmt::{self, Display, Formatter};
 use std::net::Ipv4Addr;
 
-/// A term, in as much detail as it takes to tell one kind of message from another.
+/// An Erlang term, with just enough detail to distinguish the kinds of messages.
 pub(super) enum Term {
     Atom(String),
     Integer(i128),
     Tuple(Vec<Term>),
-    /// The items, and the tail of an improper list.
+    /// The items of a list, and its tail if the list is improper.
     List(Vec<Term>, Option<Box<Term>>),
     Map(Vec<(Term, Term)>),
-    /// Any other, as it is shown.
+    /// Any other term, already formatted for display.
     Other(String),
-    /// It and all after it was not read.
+    /// A placeholder for the point at which decoding stopped. This term and all later terms were not decoded.
     Missing,
 }
 
@@ -39,12 +39,13 @@ impl Display for Term {
     }
 }
 
-/// With commas between them.
+/// Formats `items` as a comma-separated list.
 pub(super) fn comma_separated(items: impl IntoIterator<Item: Display>) -> String {
     items.into_iter().map(|item| item.to_string()).collect::<Vec<_>>().join(", ")
 }
 
-/// `n1` for `n1@10.0.0.1`, as the rest of a report calls it. `app@10.0.0.1` needs its address to be told from the others.
+/// Shortens a node name such as `n1@10.0.0.1` to `n1`, which is the name used in the rest of the report. A name such as
+/// `app@10.0.0.1` is left unchanged, because only its address distinguishes it from other nodes.
 pub(super) fn short_node_name(atom: &str) -> &str {
     let Some((name, host)) = atom.split_once('@') else { return atom };
     let matches_address = host.parse::<Ipv4Addr>().is_ok_and(|address| name == format!("n{}", address.octets()[3]));

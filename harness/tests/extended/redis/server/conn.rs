@@ -1,4 +1,4 @@
-//! One blocking connection to a real Redis: bytes in, as many replies out.
+//! A blocking connection to a real Redis server that sends raw requests and reads one reply per request.
 
 use std::io::{self, Read, Write};
 #[cfg(unix)]
@@ -13,10 +13,11 @@ use redis_protocol::resp2::decode::decode_range;
 #[cfg(not(unix))]
 use nowhere::UnixStream;
 
-/// A Redis that takes longer hangs: the commands that block on purpose are not for a simulation.
+/// The read and write timeout. A server that takes longer is considered hung, since the simulation does not use
+/// blocking commands.
 const IO_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A connection over the server's unix socket.
+/// A connection over the server's Unix socket.
 #[derive(Debug)]
 pub(crate) struct Conn {
     stream: UnixStream,
@@ -34,8 +35,8 @@ impl Conn {
         self.send_requests(b"*1\r\n$4\r\nPING\r\n").is_ok_and(|reply| reply == b"+PONG\r\n")
     }
 
-    /// Writes one or more whole requests and returns the bytes of as many replies. An `Err` leaves
-    /// the connection unusable: which request the next reply belongs to is no longer known.
+    /// Writes one or more complete requests and returns the bytes of their replies. After an error the connection is
+    /// unusable, because replies can no longer be matched to requests.
     pub(crate) fn send_requests(&mut self, requests: &[u8]) -> io::Result<Vec<u8>> {
         let expected_replies = count_requests(requests)?;
         self.stream.write_all(requests)?;
@@ -59,7 +60,7 @@ impl Conn {
     }
 }
 
-/// Where there are no unix sockets, none can be opened.
+/// A stub for platforms without Unix sockets. Connecting always fails.
 #[cfg(not(unix))]
 mod nowhere {
     use std::io;

@@ -1,8 +1,8 @@
-//! A real `redis-server` as a child process: the twin of the embedded engine.
+//! Runs a real `redis-server` as a child process, as the reference implementation for the embedded engine.
 //!
-//! It listens on a unix socket in its own folder and on no port, so that it can be mistaken for
-//! no other Redis, nor another for it. It never syncs: `kill -9` loses nothing that Redis wrote,
-//! so a power loss is [`RedisServer::truncate_aof`] to the length at the last virtual sync.
+//! The server listens only on a Unix socket in its own directory, so it cannot be confused with any other Redis
+//! instance. It never calls fsync, and `kill -9` loses nothing that Redis has written. To simulate a power loss, call
+//! [`RedisServer::truncate_aof`] with the log length at the last simulated sync.
 
 mod conn;
 
@@ -18,53 +18,53 @@ use tempfile::TempDir;
 
 pub(crate) use conn::Conn;
 
-/// A child that is not up after this long never will be: it takes some 10 ms.
+/// How long to wait for the server to start. Startup normally takes about 10 ms.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
-/// The longest path that a unix socket can have on Linux, its closing zero not counted.
+/// The maximum length of a Unix socket path on Linux, excluding the terminating NUL byte.
 const MAX_SOCKET_PATH_BYTES: usize = 107;
 
-/// Why there is no server.
+/// An error from starting or controlling the server.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RedisServerError {
-    /// No `redis-server` on the PATH.
+    /// `redis-server` was not found on the `PATH`.
     #[error("redis-server not found; apt-get install redis-server")]
     NotFound,
-    /// It ended or never answered.
+    /// The server exited during startup or never responded.
     #[error("redis-server did not start in {}: {reason}", folder.display())]
     DidNotStart {
-        /// The folder it was given.
+        /// The server's data directory.
         folder: PathBuf,
-        /// What it said last.
+        /// The cause of the failure, such as the exit status and the server's last log line.
         reason: String,
     },
-    /// What is asked for needs a server that is not running, or one that is.
+    /// The operation requires a stopped server but the server is running, or the reverse.
     #[error("{0}")]
     WrongState(&'static str),
-    /// Its folder, its log or its process can't be used.
+    /// An I/O operation on the server's directory, log or process failed.
     #[error("redis-server in {}: {source}", folder.display())]
     Io {
-        /// The folder it was given.
+        /// The server's data directory.
         folder: PathBuf,
-        /// What the system said.
+        /// The underlying OS error.
         source: io::Error,
     },
 }
 
 type Result<T> = std::result::Result<T, RedisServerError>;
 
-/// A running or killed server; dropping it ends the process.
+/// A Redis server that is either running or killed. Dropping it kills the process.
 #[derive(Debug)]
 pub(crate) struct RedisServer {
     dir: PathBuf,
     child: Option<Child>,
-    /// Removed when the server is dropped, after the process has ended.
+    /// The temporary directory, if any. It is removed on drop, after the process has exited.
     temp_dir: Option<TempDir>,
 }
 
 impl RedisServer {
-    /// Starts a server in a temporary folder of its own.
+    /// Starts a server in a new temporary directory.
     pub(crate) fn start_temporary() -> Result<RedisServer> {
         let temp_dir = tempfile::Builder::new().prefix("netsplit-redis-").tempdir();
         let temp_dir = temp_dir.map_err(|source| RedisServerError::Io { folder: std::env::temp_dir(), source })?;
@@ -73,8 +73,8 @@ impl RedisServer {
         Ok(server)
     }
 
-    /// Starts a server in an existing folder that nobody else uses, from the log that is in it if
-    /// there is one. Returns when it answers.
+    /// Starts a server in an existing directory and waits until it responds. The server loads the append-only log in
+    /// the directory, if there is one. No other process may use the directory.
     pub(crate) fn start(dir: &Path) -> Result<RedisServer> {
         let to_error = |source| RedisServerError::Io { folder: dir.to_owned(), source };
         let dir = fs::canonicalize(dir).map_err(to_error)?;
@@ -83,12 +83,12 @@ impl RedisServer {
         Ok(server)
     }
 
-    /// Whether the process has been started and not killed.
+    /// Returns whether the process has been started and not killed.
     pub(crate) fn is_running(&self) -> bool {
         self.child.is_some()
     }
 
-    /// Ends the process with SIGKILL and waits until it is gone; nothing if it is not running.
+    /// Kills the process with SIGKILL and waits for it to exit. Does nothing if the server is not running.
     pub(crate) fn kill(&mut self) -> Result<()> {
         let Some(mut child) = self.child.take() else {
             return Ok(());
@@ -97,7 +97,8 @@ impl RedisServer {
         wait_result.map(drop).map_err(|source| self.io_error(source))
     }
 
-    /// Starts the process again, from its log; nothing if it is running. Returns when it answers.
+    /// Restarts the process from its append-only log and waits until it responds. Does nothing if the server is
+    /// running.
     pub(crate) fn restart(&mut self) -> Result<()> {
         if self.is_running() {
             return Ok(());
@@ -105,7 +106,7 @@ impl RedisServer {
         if self.socket_path().as_os_str().len() > MAX_SOCKET_PATH_BYTES {
             return Err(self.startup_error("its path is too long for a unix socket"));
         }
-        // The socket of a killed server would answer "refused" until the new one has replaced it.
+        // Remove the socket file of a killed server, which would refuse connections until the new server replaced it.
         if let Err(error) = fs::remove_file(self.socket_path())
             && error.kind() != io::ErrorKind::NotFound
         {
@@ -119,7 +120,7 @@ impl RedisServer {
         startup_result
     }
 
-    /// A new connection; its calls block.
+    /// Opens a new blocking connection.
     pub(crate) fn connect(&self) -> Result<Conn> {
         if !self.is_running() {
             return Err(RedisServerError::WrongState("redis-server is not running: restart it first"));
@@ -127,36 +128,36 @@ impl RedisServer {
         Conn::open(&self.socket_path()).map_err(|source| self.io_error(source))
     }
 
-    /// The length of the log in bytes. Redis writes to it before it replies.
+    /// Returns the length of the append-only log in bytes. Redis writes to the log before it replies.
     pub(crate) fn aof_len(&self) -> Result<u64> {
         let length = fs::metadata(self.aof_path()?).map(|metadata| metadata.len());
         length.map_err(|source| self.io_error(source))
     }
 
-    /// The bytes of the log.
+    /// Returns the contents of the append-only log.
     pub(crate) fn read_aof(&self) -> Result<Vec<u8>> {
         fs::read(self.aof_path()?).map_err(|source| self.io_error(source))
     }
 
-    /// Cuts the log of a killed server back to `length` bytes: what a power loss leaves of it.
+    /// Truncates the append-only log of a killed server to `length` bytes, as a power loss would.
     ///
-    /// Take a length that [`RedisServer::aof_len`] returned between two replies. Cut inside a
-    /// transaction, Redis 7.0 starts with the `MULTI` still open in the file, appends later writes
-    /// behind it, and loses those at the restart after the next.
+    /// Use a length that [`RedisServer::aof_len`] returned between two replies. If the log is truncated inside a
+    /// transaction, Redis 7.0 starts with the `MULTI` still open in the file and appends later writes after it. A later
+    /// restart then loses those writes.
     pub(crate) fn truncate_aof(&mut self, length: u64) -> Result<()> {
         self.ensure_stopped()?;
         let truncate_result = File::options().write(true).open(self.aof_path()?).and_then(|log| log.set_len(length));
         truncate_result.map_err(|source| self.io_error(source))
     }
 
-    /// Replaces the log of a killed server.
+    /// Replaces the append-only log of a killed server.
     pub(crate) fn replace_aof(&mut self, log: &[u8]) -> Result<()> {
         self.ensure_stopped()?;
         fs::write(self.aof_path()?, log).map_err(|source| self.io_error(source))
     }
 
-    /// The incremental part of the log, as the manifest names it: all of it but the (empty) base,
-    /// because automatic rewrites are off.
+    /// Returns the path of the incremental log file named in the manifest. Automatic rewrites are disabled, so the base
+    /// file is empty and this file holds the entire log.
     fn aof_path(&self) -> Result<PathBuf> {
         let aof_dir = self.dir.join("appendonlydir");
         let manifest = fs::read_to_string(aof_dir.join("appendonly.aof.manifest"));
@@ -235,7 +236,7 @@ impl RedisServer {
 
 impl Drop for RedisServer {
     fn drop(&mut self) {
-        // Nobody is left to tell; the process is ours and has no other way to end.
+        // `drop` cannot report an error. The child must be killed here, because nothing else will stop it.
         let _ = self.kill();
         drop(self.temp_dir.take());
     }

@@ -1,4 +1,5 @@
-//! What the simulation relies on: a kill loses nothing, a cut log loses exactly its tail.
+//! Tests the server behavior that the simulation relies on: a kill loses no data, and truncating the log loses exactly
+//! its tail.
 
 use super::*;
 use crate::redis::backends::start_server_or_skip;

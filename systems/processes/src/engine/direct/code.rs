@@ -1,49 +1,54 @@
-//! The machine code of stubs, for x86-64, and where they are.
+//! The x86-64 machine code of the direct call stubs, and their placement in memory.
 //!
-//! Programs do something with the result of a call at once: C libraries and Go's runtime compare it, `syscall; cmp $-4096,%rax`, or Go
-//! stores it, `syscall; mov %eax,8(%rsp)`, or the function ends there. The jump takes the place of both instructions, so the stub ends with
-//! the second. A call may change `rcx` and `r11`, so the stub uses these two. It has two halves: calls made from the first are [allowed], and
-//! those from the second stop as always. [`crate::engine::clock`] describes the words that it looks at.
+//! A `syscall` instruction is too short to replace with a jump, so the jump also replaces the next instruction, and the
+//! stub ends with that instruction. The patterns are predictable: C libraries and the Go runtime compare the result
+//! (`syscall; cmp $-4096,%rax`), Go stores it (`syscall; mov %eax,8(%rsp)`), or the function returns. A system call may
+//! clobber `rcx` and `r11`, so stubs use those two registers.
+//!
+//! Each stub has a fast half and a slow half. The seccomp filter from [`stub_filter_prefix`] lets calls from the fast
+//! half through, and calls from the slow half trap as usual. [`crate::engine::clock`] documents the shared words that
+//! stubs read.
 
 use nix::libc::{BPF_ABS, BPF_ALU, BPF_AND, BPF_JEQ, BPF_JMP, BPF_K, BPF_LD, BPF_RET, BPF_W, SECCOMP_RET_ALLOW};
 use seccompiler::sock_filter;
 
-/// What is read of the code, and kept of it.
+/// The number of bytes that are read and saved at a call site.
 pub(super) const SITE_BYTES: usize = 8;
 
-/// A jump reaches two gigabytes: below programs with a fixed place, below others, and below libraries, where nothing else is.
+/// The base addresses of the stub zones. A jump reaches only 2 GiB, so there is a zone in the unused space below each
+/// of fixed-address executables, position-independent executables and libraries.
 const ZONES: [u64; 3] = [0x20_0000, 0x5554_f000_0000, 0x7fff_9000_0000];
 
-/// Where the second halves are, and the end of both.
+/// The offset of the slow halves within a zone. The next constant is the total size of a zone.
 const SLOW_OFFSET: u64 = 0x2000;
 pub(super) const ZONE_BYTES: u64 = 0x3000;
 
-/// How many stubs fit into a zone, and how far they are from one another.
+/// The number of stubs that fit in a zone. The next two constants are the spacing of the fast and slow halves.
 pub(super) const MAX_STUBS_PER_ZONE: u64 = 36;
 const FAST_BYTES: u64 = 224;
 const SLOW_BYTES: u64 = 16;
 
-/// Reading, writing, and closing files.
+/// The fast path for reading, writing and closing files.
 #[rustfmt::skip]
 const TRANSFER_CODE: [u8; 143] = [
     0x49, 0xbb, 0x00, 0x10, 0x00, 0x00, 0x00, 0x50, 0x00, 0x00, // movabs $CODE,%r11
     0x48, 0x83, 0xf8, 0x3f,                         // cmp    $63,%rax
     0x0f, 0x87, 0x86, 0x00, 0x00, 0x00,             // ja     9f
-    0x49, 0x8d, 0x8b, 0x00, 0x08, 0x00, 0x00,       // lea    0x800(%r11),%rcx     descriptors that may be read
-    0x49, 0x0f, 0xa3, 0x83, 0x80, 0x09, 0x00, 0x00, // bt     %rax,0x980(%r11)     the calls that read
+    0x49, 0x8d, 0x8b, 0x00, 0x08, 0x00, 0x00, // lea    0x800(%r11),%rcx     bitmap of readable fds
+    0x49, 0x0f, 0xa3, 0x83, 0x80, 0x09, 0x00, 0x00, // bt     %rax,0x980(%r11)     is it a read call?
     0x72, 0x2d,                                     // jc     2f
-    0x48, 0x83, 0xe9, 0x80,                         // sub    $-128,%rcx           those that may do more
-    0x49, 0x0f, 0xa3, 0x83, 0x88, 0x09, 0x00, 0x00, // bt     %rax,0x988(%r11)     the calls that do
+    0x48, 0x83, 0xe9, 0x80, // sub    $-128,%rcx           bitmap of transfer fds
+    0x49, 0x0f, 0xa3, 0x83, 0x88, 0x09, 0x00, 0x00, // bt     %rax,0x988(%r11)     is it another transfer?
     0x72, 0x15,                                     // jc     1f
-    0x48, 0x83, 0xe9, 0x80,                         // sub    $-128,%rcx           files that may be closed
+    0x48, 0x83, 0xe9, 0x80, // sub    $-128,%rcx           bitmap of closable fds
     0x83, 0xf8, 0x03,                               // cmp    $3,%eax
     0x75, 0x5e,                                     // jne    9f
-    0x41, 0x83, 0xbb, 0x18, 0xf0, 0xff, 0xff, 0xff, // cmpl   $-1,PAGE+24          the one that was closed since the last stop
+    0x41, 0x83, 0xbb, 0x18, 0xf0, 0xff, 0xff, 0xff, // cmpl   $-1,PAGE+24          only one close per stop
     0x74, 0x0c,                                     // je     2f
     0xeb, 0x52,                                     // jmp    9f
     0x83, 0xf8, 0x2d,                               // 1: cmp    $45,%eax          recvfrom
     0x75, 0x05,                                     // jne    2f
-    0x4d, 0x85, 0xc0,                               // test   %r8,%r8              that asks who has sent it
+    0x4d, 0x85, 0xc0, // test   %r8,%r8              trap if src_addr is set
     0x75, 0x48,                                     // jne    9f
     0x81, 0xff, 0xff, 0x03, 0x00, 0x00,             // 2: cmp    $1023,%edi
     0x77, 0x40,                                     // ja     9f
@@ -51,18 +56,19 @@ const TRANSFER_CODE: [u8; 143] = [
     0x73, 0x3b,                                     // jae    9f
     0x41, 0x3b, 0xbb, 0x18, 0xf0, 0xff, 0xff,       // cmp    PAGE+24,%edi
     0x74, 0x32,                                     // je     9f
-    0x49, 0x8b, 0x8b, 0x08, 0xf0, 0xff, 0xff,       // mov    PAGE+8,%rcx          how often the clock was read
-    0x49, 0x3b, 0x8b, 0x90, 0x09, 0x00, 0x00,       // cmp    0x990(%r11),%rcx     time passed: others may be next
+    0x49, 0x8b, 0x8b, 0x08, 0xf0, 0xff, 0xff, // mov    PAGE+8,%rcx          clock read count
+    0x49, 0x3b, 0x8b, 0x90, 0x09, 0x00, 0x00, // cmp    0x990(%r11),%rcx     trap if the budget expired
     0x73, 0x22,                                     // jae    9f
-    0x41, 0xff, 0x8b, 0x10, 0xf0, 0xff, 0xff,       // decl   PAGE+16              so many calls may be made
+    0x41, 0xff, 0x8b, 0x10, 0xf0, 0xff, 0xff, // decl   PAGE+16              remaining direct calls
     0x78, 0x19,                                     // js     9f
     0x83, 0xf8, 0x03,                               // cmp    $3,%eax
     0x75, 0x07,                                     // jne    3f
-    0x41, 0x89, 0xbb, 0x18, 0xf0, 0xff, 0xff,       // mov    %edi,PAGE+24         close
+    0x41, 0x89, 0xbb, 0x18, 0xf0, 0xff, 0xff, // mov    %edi,PAGE+24         record the closed fd
     0x0f, 0x05,                                     // 3: syscall
 ];
 
-/// Looking whether something is ready. Who wants to wait if nothing is does so by a stop.
+/// The fast path for polling with epoll. If nothing is ready and the caller wants to block, it falls back to the slow
+/// path.
 #[rustfmt::skip]
 const POLL_CODE: [u8; 192] = [
     0x49, 0xbb, 0x00, 0x10, 0x00, 0x00, 0x00, 0x50, 0x00, 0x00, // movabs $CODE,%r11
@@ -70,23 +76,23 @@ const POLL_CODE: [u8; 192] = [
     0x74, 0x14,                                     // je     1f
     0x3d, 0x19, 0x01, 0x00, 0x00,                   // cmp    $281,%eax            epoll_pwait
     0x0f, 0x85, 0xaf, 0x00, 0x00, 0x00,             // jne    9f
-    0x4d, 0x85, 0xc0,                               // test   %r8,%r8              that blocks signals meanwhile
+    0x4d, 0x85, 0xc0, // test   %r8,%r8              trap if sigmask is set
     0x0f, 0x85, 0xa6, 0x00, 0x00, 0x00,             // jne    9f
     0x81, 0xff, 0xff, 0x03, 0x00, 0x00,             // 1: cmp    $1023,%edi
     0x0f, 0x87, 0x9a, 0x00, 0x00, 0x00,             // ja     9f
-    0x41, 0x0f, 0xa3, 0xbb, 0x80, 0x08, 0x00, 0x00, // bt     %edi,0x880(%r11)     descriptors that may do more
+    0x41, 0x0f, 0xa3, 0xbb, 0x80, 0x08, 0x00, 0x00, // bt     %edi,0x880(%r11)     bitmap of transfer fds
     0x0f, 0x83, 0x8c, 0x00, 0x00, 0x00,             // jae    9f
-    0x49, 0x8b, 0x8b, 0x08, 0xf0, 0xff, 0xff,       // mov    PAGE+8,%rcx          how often the clock was read
-    0x49, 0x3b, 0x8b, 0x90, 0x09, 0x00, 0x00,       // cmp    0x990(%r11),%rcx     time passed: others may be next
+    0x49, 0x8b, 0x8b, 0x08, 0xf0, 0xff, 0xff, // mov    PAGE+8,%rcx          clock read count
+    0x49, 0x3b, 0x8b, 0x90, 0x09, 0x00, 0x00, // cmp    0x990(%r11),%rcx     trap if the budget expired
     0x73, 0x7c,                                     // jae    9f
-    0x41, 0x83, 0xbb, 0x10, 0xf0, 0xff, 0xff, 0x00, // cmpl   $0,PAGE+16           so many calls may be made
+    0x41, 0x83, 0xbb, 0x10, 0xf0, 0xff, 0xff, 0x00, // cmpl   $0,PAGE+16           remaining direct calls
     0x7e, 0x72,                                     // jle    9f
-    0x41, 0x83, 0xbb, 0x20, 0xf0, 0xff, 0xff, 0x00, // cmpl   $0,PAGE+32           so many in vain
+    0x41, 0x83, 0xbb, 0x20, 0xf0, 0xff, 0xff, 0x00, // cmpl   $0,PAGE+32           remaining empty polls
     0x7e, 0x68,                                     // jle    9f
-    0x48, 0x8d, 0x64, 0x24, 0x80,                   // lea    -128(%rsp),%rsp      what functions keep below their stack
+    0x48, 0x8d, 0x64, 0x24, 0x80, // lea    -128(%rsp),%rsp      skip the red zone
     0x50,                                           // push   %rax
     0x41, 0x52,                                     // push   %r10
-    0x45, 0x31, 0xd2,                               // xor    %r10d,%r10d          without waiting
+    0x45, 0x31, 0xd2, // xor    %r10d,%r10d          use a zero timeout
     0x0f, 0x05,                                     // syscall
     0x41, 0x5a,                                     // pop    %r10
     0x59,                                           // pop    %rcx
@@ -95,30 +101,30 @@ const POLL_CODE: [u8; 192] = [
     0x48, 0x85, 0xc0,                               // test   %rax,%rax
     0x7c, 0x33,                                     // jl     5f
     0x75, 0x1c,                                     // jne    4f
-    0x45, 0x85, 0xd2,                               // test   %r10d,%r10d          it wants to wait
+    0x45, 0x85, 0xd2, // test   %r10d,%r10d          trap if the caller blocks
     0x75, 0x0a,                                     // jne    2f
-    0x41, 0x83, 0xbb, 0x24, 0xf0, 0xff, 0xff, 0x00, // cmpl   $0,PAGE+36           there may be more
+    0x41, 0x83, 0xbb, 0x24, 0xf0, 0xff, 0xff, 0x00, // cmpl   $0,PAGE+36           trap if input may be queued
     0x74, 0x04,                                     // je     3f
     0x89, 0xc8,                                     // 2: mov    %ecx,%eax
     0xeb, 0x30,                                     // jmp    9f
-    0x41, 0xff, 0x8b, 0x20, 0xf0, 0xff, 0xff,       // 3: decl   PAGE+32           in vain
+    0x41, 0xff, 0x8b, 0x20, 0xf0, 0xff, 0xff, // 3: decl   PAGE+32           count an empty poll
     0xeb, 0x15,                                     // jmp    5f
-    0x41, 0x83, 0xbb, 0x20, 0xf0, 0xff, 0xff, 0x08, // 4: cmpl   $8,PAGE+32        input allows some more
+    0x41, 0x83, 0xbb, 0x20, 0xf0, 0xff, 0xff, 0x08, // 4: cmpl   $8,PAGE+32        input refills empty polls
     0x7d, 0x0b,                                     // jge    5f
     0x41, 0xc7, 0x83, 0x20, 0xf0, 0xff, 0xff, 0x08, 0x00, 0x00, 0x00, // movl   $8,PAGE+32
     0x41, 0xff, 0x8b, 0x10, 0xf0, 0xff, 0xff,       // 5: decl   PAGE+16
 ];
 
-/// What a process and a thread are called.
+/// The fast path for `getpid` and `gettid`.
 #[rustfmt::skip]
 const GET_ID_CODE: [u8; 73] = [
     0x49, 0xbb, 0x00, 0x10, 0x00, 0x00, 0x00, 0x50, 0x00, 0x00, // movabs $CODE,%r11
-    0x49, 0x8b, 0x8b, 0x08, 0xf0, 0xff, 0xff,       // mov    PAGE+8,%rcx          how often the clock was read
-    0x49, 0x3b, 0x8b, 0x90, 0x09, 0x00, 0x00,       // cmp    0x990(%r11),%rcx     time passed: others may be next
+    0x49, 0x8b, 0x8b, 0x08, 0xf0, 0xff, 0xff, // mov    PAGE+8,%rcx          clock read count
+    0x49, 0x3b, 0x8b, 0x90, 0x09, 0x00, 0x00, // cmp    0x990(%r11),%rcx     trap if the budget expired
     0x73, 0x3a,                                     // jae    9f
     0x3d, 0xba, 0x00, 0x00, 0x00,                   // cmp    $186,%eax            gettid
     0x75, 0x12,                                     // jne    1f
-    0x41, 0xff, 0x8b, 0x10, 0xf0, 0xff, 0xff,       // decl   PAGE+16              so many calls may be made
+    0x41, 0xff, 0x8b, 0x10, 0xf0, 0xff, 0xff, // decl   PAGE+16              remaining direct calls
     0x78, 0x2a,                                     // js     9f
     0x41, 0x8b, 0x83, 0x28, 0xf0, 0xff, 0xff,       // mov    PAGE+40,%eax
     0xeb, 0x15,                                     // jmp    2f
@@ -130,13 +136,14 @@ const GET_ID_CODE: [u8; 73] = [
     0x90,                                           // 2: nop
 ];
 
-/// The second instruction of the site and two jumps follow: back, and to the second half.
+/// The space reserved for the displaced instruction. Two jumps follow it: one back to the call site, and one to the
+/// slow half.
 const DISPLACED_BYTES: usize = 6;
 const JMP_OPCODE: u8 = 0xe9;
 pub(super) const JUMP_BYTES: usize = 5;
 const NOP: u8 = 0x90;
 
-/// What a stub is for.
+/// The group of system calls that a stub handles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StubKind {
     Transfer,
@@ -144,23 +151,23 @@ pub(super) enum StubKind {
     GetId,
 }
 
-/// What stands after `syscall` at a place that can be changed.
+/// Returns the instruction after `syscall`, or `None` if the call site cannot be patched.
 fn displaced_instruction(code: &[u8]) -> Option<&[u8]> {
     match code {
-        // A function that does nothing else, and what fills the place up to the next one.
+        // A `ret`, followed by the padding before the next function.
         [0x0f, 0x05, 0xc3, 0x0f, 0x1f, ..] | [0x0f, 0x05, 0xc3, 0x66, 0x2e | 0x66 | 0x0f, ..] => Some(&code[2..3]),
-        // The library compares with -4096, Go with -4095.
+        // The C library compares the result with -4096, and Go compares it with -4095.
         [0x0f, 0x05, 0x48, 0x3d, 0x00 | 0x01, 0xf0, 0xff, 0xff] => Some(&code[2..]),
         [0x0f, 0x05, 0x89, 0x44, 0x24, ..] => Some(&code[2..6]),
         _ => None,
     }
 }
 
-/// So far around a place, branches to it are looked for.
+/// The number of bytes on each side of a call site that are scanned for branches into it.
 pub(super) const BRANCH_SCAN_BYTES: u64 = 1024;
 
-/// Whether code that begins at `start` branches to what stands after the `syscall` of `site`, as where two calls have one end: such a place
-/// has to stay as it is.
+/// Returns whether `code`, which begins at address `start`, branches to the instruction after the `syscall` at `site`.
+/// This happens when two calls share an epilogue. Such a site must not be patched.
 pub(super) fn has_branch_into_site(code: &[u8], start: u64, site: u64) -> bool {
     let read_rel32 = |bytes: &[u8]| bytes.first_chunk().map_or(0, |distance| i64::from(i32::from_le_bytes(*distance)));
     (0..code.len()).any(|offset| {
@@ -174,7 +181,8 @@ pub(super) fn has_branch_into_site(code: &[u8], start: u64, site: u64) -> bool {
     })
 }
 
-/// Where stubs for this place can be; `None` for what is in one already.
+/// Returns the stub zone within jump range of `site`. Returns `None` if there is no such zone or if `site` is itself in
+/// a stub.
 pub(super) fn zone_near(site: u64) -> Option<u64> {
     let reach = i32::MAX as u64 - ZONE_BYTES;
     let zone = ZONES.into_iter().find(|zone| zone.abs_diff(site) < reach);
@@ -186,23 +194,24 @@ pub(crate) fn is_in_stub(address: u64) -> bool {
     ZONES.into_iter().any(|zone| (zone..zone + ZONE_BYTES).contains(&address))
 }
 
-/// A jump that stands at `from`.
+/// Encodes a jump from address `from` to address `to`.
 fn encode_jump(from: u64, to: u64) -> [u8; JUMP_BYTES] {
     let [a, b, c, d] = (to.wrapping_sub(from + JUMP_BYTES as u64) as u32).to_le_bytes();
     [JMP_OPCODE, a, b, c, d]
 }
 
-/// A stub, and the jump to it.
+/// The code of a stub, and the jump that redirects a call site to it.
 pub(super) struct Stub {
-    /// What is to be written where.
+    /// The address and code of the fast half and of the slow half.
     pub(super) halves: [(u64, Vec<u8>); 2],
     pub(super) jump: [u8; JUMP_BYTES],
-    /// Where a thread stands that has called the system from the second half.
+    /// The address just after the `syscall` instruction in the slow half.
     pub(super) slow_return_address: u64,
 }
 
 impl Stub {
-    /// The one of this number in its zone, for what stands at `site`; `None` if that can't be changed.
+    /// Builds the stub with the given index in `zone` for the call at `site`. Returns `None` if the site cannot be
+    /// patched.
     pub(super) fn new(
         zone: u64,
         index: u64,
@@ -232,10 +241,10 @@ impl Stub {
     }
 }
 
-/// The start of a filter that lets through what first halves call.
+/// Returns the prefix of a seccomp filter that allows system calls made from the fast half of a stub.
 pub(crate) fn stub_filter_prefix() -> Vec<sock_filter> {
     let instruction = |code: u32, jt, jf, k| sock_filter { code: code as u16, jt, jf, k };
-    // The address after the instruction, its lower half first.
+    // Offsets 8 and 12 of `seccomp_data` hold the low and high halves of the address after the `syscall` instruction.
     let load = |offset| instruction(BPF_LD | BPF_W | BPF_ABS, 0, 0, offset);
     let equals = |value, jt, jf| instruction(BPF_JMP | BPF_JEQ | BPF_K, jt, jf, value);
     let mut filter = Vec::new();

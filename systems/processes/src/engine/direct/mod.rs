@@ -1,8 +1,9 @@
-//! System calls that a program makes without a stop, which costs most of the time of a run.
+//! Direct calls: system calls that skip the ptrace stop, which otherwise accounts for most of a run's time.
 //!
-//! Reading and writing where nobody waits has no other effect than the kernel's. Once a place in the code has called for that often, its
-//! `syscall` becomes a jump to a [stub](code), which makes the call at an address that the filter lets through, if the engine has said
-//! that this descriptor needs no look. The engine counts these calls as if each had stopped: runs are the same with and without them.
+//! Nonblocking reads and writes need nothing from the engine. Once a call site has made enough of them, its `syscall`
+//! instruction is replaced with a jump to a [stub](code). If the engine has marked the descriptor as direct, the stub
+//! makes the call from an address that the seccomp filter allows. The engine counts direct calls as if each had
+//! trapped, so this optimization does not change the result of a run.
 
 mod code;
 
@@ -31,43 +32,43 @@ use crate::engine::tasks::{ProcessId, Thread, ThreadId, Wait};
 use crate::error::Error;
 use crate::program::NodeId;
 
-/// Before, a jump costs more than it saves.
+/// The number of calls after which a site is patched. For fewer calls, patching costs more than it saves.
 const PATCH_THRESHOLD: u32 = 50;
 
-/// Descriptors from here on always have a look.
+/// Calls on descriptors at or above this number always trap.
 pub(crate) const MAX_DIRECT_FDS: usize = 1024;
 
-/// What reads, what looks whether something is ready, what asks for a number, and what else may be done without a stop.
+/// The system calls that can be direct, in four groups: reads, polls, ID queries and other transfers.
 pub(crate) const READ_CALLS: [S; 2] = [S::read, S::readv];
 pub(crate) const POLL_CALLS: [S; 2] = [S::epoll_wait, S::epoll_pwait];
 const GET_ID_CALLS: [S; 2] = [S::getpid, S::gettid];
 pub(crate) const OTHER_TRANSFER_CALLS: [S; 6] = [S::write, S::writev, S::sendto, S::recvfrom, S::sendmsg, S::recvmsg];
 
-/// The places in a program's code that call for reading and writing.
+/// The call sites in a program's code that are patched or are candidates for patching.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CallSites {
-    /// How often each has called; those that were changed are not among them.
+    /// The number of eligible calls that have trapped at each site.
     call_counts: BTreeMap<u64, u32>,
-    /// What stood at those that were changed, and the jump that stands there now.
+    /// The original code of each patched site, and the jump that replaced it.
     patched: BTreeMap<u64, ([u8; SITE_BYTES], [u8; JUMP_BYTES])>,
-    /// The numbers of all stubs, by what they stand for.
+    /// The index of each stub within its zone, by call site.
     stub_indexes: BTreeMap<u64, u64>,
-    /// How many there are where; the most where there can't be any.
+    /// The number of stubs in each zone. A zone that could not be mapped counts as full.
     stub_counts: BTreeMap<u64, u64>,
 }
 
-/// What a node's programs may do without a stop.
+/// The direct call budget of a node.
 #[derive(Debug, Default)]
 pub(crate) struct DirectCallBudget {
-    /// So many calls, when the thread went on that runs.
+    /// The number of direct calls granted when the running thread was last resumed.
     calls: u64,
-    /// Whose descriptors the node's page shows.
+    /// The process whose descriptor bitmaps are currently in the node's shared page.
     published_process: Option<ProcessId>,
 }
 
 impl Engine {
-    /// A thread goes on: says to its program how many calls need no stop. The next one after `max_calls` has to be
-    /// seen.
+    /// Allows a thread that is about to resume to make up to `max_calls` direct calls before the time `until`. Later
+    /// calls trap.
     pub(crate) fn grant_direct_calls(&mut self, id: ThreadId, max_calls: u32, until: Duration) {
         let (node, process_id) = (self.tasks.threads[&id].node, self.tasks.threads[&id].process);
         let process = self.tasks.processes.get_mut(&process_id).expect("a live thread has a live process");
@@ -79,6 +80,7 @@ impl Engine {
             node_state.interleaving.is_none() && process.filters.is_empty() && self.sockets.reset_on_accept.is_empty();
         if process.descriptors.take_changed() || node_state.direct_budget.published_process != Some(process_id) {
             node_state.direct_budget.published_process = Some(process_id);
+            // The bitmaps are, in order: may be read, may be used for other transfers, and may be closed.
             let mut bitmaps = [[0_u64; MAX_DIRECT_FDS / 64]; 3];
             for (&fd, descriptor) in process.descriptors.iter().filter(|(_, descriptor)| descriptor.allows_direct) {
                 let (Ok(fd), is_file) = (usize::try_from(fd), descriptor.kind == Kind::File) else { continue };
@@ -101,7 +103,7 @@ impl Engine {
         );
     }
 
-    /// How many calls a thread made without a stop since it went on.
+    /// Revokes a thread's budget, and returns the number of direct calls that it made since it was resumed.
     pub(crate) fn take_direct_call_count(&mut self, id: ThreadId) -> u32 {
         let Thread { node, process, .. } = self.tasks.threads[&id];
         let node_state = &mut self.nodes[node.0];
@@ -120,7 +122,7 @@ impl Engine {
         (granted - calls_left) as u32
     }
 
-    /// Whether a call closes a file of which nothing is to be remembered.
+    /// Returns whether the call closes a file that needs no cleanup in the engine.
     pub(crate) fn can_close_directly(&self, call: &Call) -> bool {
         let descriptor = self.tasks.processes[&call.process].descriptors.get(&call.int_arg(0));
         call.number == S::close
@@ -129,8 +131,11 @@ impl Engine {
             })
     }
 
-    /// The kernel makes this call as the program asked, or the answer is always the same. If that is so each time with this descriptor, no
-    /// look is needed, and where a place in the code calls often, it gets a jump. Says with which registers the call goes on then.
+    /// Considers a call for the direct path. The call must be one that the kernel executes unchanged or that has a
+    /// constant result.
+    ///
+    /// Marks the descriptor as direct if that holds for every such call, and patches the call site once it is hot. If
+    /// the site was patched, returns the registers that continue the call in the stub.
     pub(crate) fn try_make_direct(&mut self, call: &Call, is_direct_close: bool) -> Result<Option<Registers>, Error> {
         let must_trap = self.direct_calls_disabled || self.nodes[call.node.0].interleaving.is_some();
         if must_trap || !is_direct_close && !self.mark_direct_if_eligible(call) {
@@ -149,7 +154,7 @@ impl Engine {
         }
     }
 
-    /// Whether a call may be made without a look with this descriptor from now on, or always.
+    /// Returns whether this call can be direct from now on, and marks its descriptor if so.
     fn mark_direct_if_eligible(&mut self, call: &Call) -> bool {
         if GET_ID_CALLS.contains(&call.number) {
             return true;
@@ -187,7 +192,7 @@ impl Engine {
         }
     }
 
-    /// What is read from this socket next has to be seen.
+    /// Disables direct calls on the socket with this inode, so that the engine sees the next read.
     pub(crate) fn disable_direct_calls(&mut self, inode: u64) {
         for process in self.tasks.processes.values_mut() {
             let has_direct_fd =
@@ -199,6 +204,7 @@ impl Engine {
         }
     }
 
+    /// Replaces the `syscall` at `site` with a jump to a stub. Returns `None` if the site cannot be patched now.
     fn patch_call_site(&mut self, call: &Call, site: u64) -> Result<Option<Registers>, CallError> {
         let (Some(zone), Ok(original_code)) = (zone_near(site), Memory(call.tid).read::<SITE_BYTES>(site)) else {
             return Ok(None);
@@ -225,7 +231,7 @@ impl Engine {
         if self.tasks.threads.values().any(|thread| is_vfork_parent(&thread.wait))
             || self.is_other_thread_in_site(call, site)
         {
-            // Later, maybe.
+            // Reset the count, so that patching is retried later.
             self.process(call).sites.call_counts.remove(&site);
             return Ok(None);
         }
@@ -236,7 +242,7 @@ impl Engine {
         if existing_index.is_none() && count >= MAX_STUBS_PER_ZONE {
             return Ok(None);
         }
-        // One that was made before may have a thread in it.
+        // Do not rewrite an existing stub, because a thread may be executing it.
         let halves =
             stub.halves.iter().filter(|_| existing_index.is_none()).map(|(address, half)| (*address, &half[..]));
         for (address, bytes) in halves.chain([(site, &stub.jump[..])]) {
@@ -250,11 +256,11 @@ impl Engine {
             sites.stub_indexes.insert(site, count);
         }
         sites.patched.insert(site, (original_code, stub.jump));
-        // The call goes on from the stub.
+        // The current call returns into the stub.
         Ok(Some(Registers { rip: stub.slow_return_address, ..call.entry }))
     }
 
-    /// Whether another thread is in the middle of what a jump would replace.
+    /// Returns whether another thread is stopped inside the instructions that the jump would replace.
     fn is_other_thread_in_site(&self, call: &Call, site: u64) -> bool {
         let patched_range = site + 1..site + SITE_BYTES as u64;
         let mut others =
@@ -263,7 +269,8 @@ impl Engine {
             .any(|(_, other)| ptrace::getregs(other.tid).is_ok_and(|registers| patched_range.contains(&registers.rip)))
     }
 
-    /// Makes room for stubs, and says how many there are. Where something else is there already, there can't be any.
+    /// Maps a stub zone and returns its initial stub count. If the address is already in use, the zone is recorded as
+    /// full.
     fn map_zone(&mut self, call: &Call, zone: u64) -> Result<u64, CallError> {
         let prot = (libc::PROT_READ | libc::PROT_EXEC) as u64;
         let flags = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_FIXED_NOREPLACE) as u64;
@@ -274,18 +281,19 @@ impl Engine {
         Ok(stub_count)
     }
 
-    /// Gives the programs of a node their code back. Who is in a stub comes out of it as always.
+    /// Restores the original code at every patched site on a node. The stubs stay mapped, so a thread inside one
+    /// returns normally.
     pub(crate) fn restore_sites(&mut self, node: NodeId) -> Result<(), Error> {
         for (&id, process) in self.tasks.processes.iter_mut().filter(|(_, process)| process.node == node) {
             let Some(thread) = self.tasks.threads.values().find(|thread| thread.process == id) else { continue };
             process.sites.call_counts.clear();
             for (site, (original_code, jump)) in std::mem::take(&mut process.sites.patched) {
-                // A library may have gone since, and another be there.
+                // The library may have been unmapped and replaced with different code.
                 if Memory(thread.tid).read(site) != Ok(jump) {
                     continue;
                 }
                 match poke(thread.tid, site, &original_code) {
-                    // The code is gone, or the process is.
+                    // These errors mean that the code was unmapped or the process has exited.
                     Ok(()) | Err(Errno::EIO | Errno::EFAULT | Errno::ESRCH) => {}
                     Err(error) => return Err(Error::system("restoring a program's code")(error)),
                 }

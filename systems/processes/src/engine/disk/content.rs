@@ -1,6 +1,8 @@
-//! What the disk holds of a file that was written: its length, and the old content of every page that was overwritten since.
+//! Tracks the durable state of a modified file: its length on disk, and the old contents of each page overwritten since
+//! the last sync.
 //!
-//! The kernel writes whole pages, and a disk whole sectors. What nobody asked to sync is written back after a while all the same.
+//! The kernel writes whole pages, and a disk writes whole sectors. Unsynced data is eventually written back even
+//! without a sync.
 
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
@@ -15,33 +17,34 @@ use crate::engine::disk::maps::Snapshot;
 pub(super) const PAGE: u64 = 4096;
 const SECTOR: u64 = 512;
 
-/// After this time what was not synced is on the disk too. Linux takes half a minute, and up to a whole one when it is busy.
+/// The delay after which unsynced data becomes durable. Linux takes 30 seconds, or up to a minute under load.
 pub(super) const WRITEBACK_DELAY: Duration = Duration::from_mins(1);
 
-/// More that a file loses when it is cut is not kept: then that is durable at once.
+/// The maximum number of truncated bytes to save for rollback. A larger truncation is durable immediately.
 const MAX_SAVED_TRUNCATION_BYTES: u64 = 16 << 20;
 
-/// What is durable of a file.
+/// The durable state of a file.
 #[derive(Debug)]
 pub(super) struct DurableContent {
-    /// The length that the disk knows. It may be more than the file has: then that is durable.
+    /// The file's length on disk. `u64::MAX` means that the current length is durable.
     length: u64,
-    /// What the disk holds of pages that were changed since, as far as that length goes.
+    /// The durable contents of each page modified since the last sync, up to `length`.
     old_pages: BTreeMap<u64, Vec<u8>>,
-    /// The same of pages that a failed sync gave up: no later one writes them, unless they are changed again.
+    /// The durable contents of pages that a failed sync dropped. A later sync does not write these pages unless they
+    /// are modified again.
     dropped_pages: BTreeMap<u64, Vec<u8>>,
-    /// The file became shorter since the last sync, and what it lost is in `old_pages`.
+    /// Whether the file was truncated since the last sync. The removed data is saved in `old_pages`.
     is_truncated: bool,
-    /// When the oldest change came that was not synced.
+    /// The time of the oldest unsynced change.
     dirty_since: Option<Duration>,
-    /// Up to here there is room for it on the disk.
+    /// The offset up to which disk space has been allocated.
     pub(super) allocated_length: u64,
-    /// What it held when it was last synced, while programs may change it in their memory.
+    /// The file's contents at the last sync, if programs can modify it through a memory mapping.
     pub(super) snapshot: Option<Snapshot>,
 }
 
 impl DurableContent {
-    /// All of this length is durable.
+    /// Creates the state of a file whose first `length` bytes are durable.
     pub(super) fn durable(length: u64) -> DurableContent {
         let (old_pages, dropped_pages) = Default::default();
         DurableContent {
@@ -55,7 +58,7 @@ impl DurableContent {
         }
     }
 
-    /// Before these bytes of a file change that is `size` long now.
+    /// Saves the pages that a write to `bytes` is about to overwrite. `size` is the file's current length.
     pub(super) fn before_write(&mut self, path: &Path, size: u64, bytes: &Range<u64>, now: Duration) -> io::Result<()> {
         self.update_baseline(path, size, now)?;
         self.dirty_since.get_or_insert(now);
@@ -76,7 +79,7 @@ impl DurableContent {
         Ok(())
     }
 
-    /// Before a file of this size gets another one.
+    /// Saves the pages that resizing the file from `size` to `new_size` is about to remove.
     pub(super) fn before_resize(&mut self, path: &Path, size: u64, new_size: u64, now: Duration) -> io::Result<()> {
         self.update_baseline(path, size, now)?;
         self.dirty_since.get_or_insert(now);
@@ -97,7 +100,8 @@ impl DurableContent {
         Ok(())
     }
 
-    /// Before the first change after a sync, the disk has the file as it is.
+    /// Applies any writeback that is due. On the first change after a sync, records the current size as the durable
+    /// length.
     fn update_baseline(&mut self, path: &Path, size: u64, now: Duration) -> io::Result<()> {
         if self.is_written_back(now) {
             self.mark_synced(path)?;
@@ -108,7 +112,7 @@ impl DurableContent {
         Ok(())
     }
 
-    /// That the file became shorter is on the disk, with whatever came later.
+    /// Makes a pending truncation durable, because a later change has reached the disk.
     fn commit_truncation(&mut self, size: u64) {
         if std::mem::take(&mut self.is_truncated) {
             self.length = self.length.min(size);
@@ -119,7 +123,7 @@ impl DurableContent {
         self.dirty_since.is_some_and(|since| now.saturating_sub(since) > WRITEBACK_DELAY)
     }
 
-    /// What the disk holds of a page that was not changed.
+    /// Returns the durable contents of a page that no system call has modified since the last sync.
     fn read_durable_page(&self, file: &File, page: u64) -> io::Result<Vec<u8>> {
         let mut durable_bytes = vec![0; self.length.saturating_sub(page * PAGE).min(PAGE) as usize];
         match &self.snapshot {
@@ -129,7 +133,7 @@ impl DurableContent {
         Ok(durable_bytes)
     }
 
-    /// All that was changed by calls is on the disk, but what was given up.
+    /// Marks all changes made through system calls as durable, except for pages that a failed sync dropped.
     pub(super) fn mark_writes_synced(&mut self) {
         self.length = u64::MAX;
         self.old_pages.clear();
@@ -137,7 +141,7 @@ impl DurableContent {
         self.dirty_since = None;
     }
 
-    /// The same, with what programs changed in their memory.
+    /// Like `mark_writes_synced`, but also covers changes made through memory mappings.
     pub(super) fn mark_synced(&mut self, path: &Path) -> io::Result<()> {
         self.mark_writes_synced();
         if self.snapshot.is_some() {
@@ -146,7 +150,7 @@ impl DurableContent {
         Ok(())
     }
 
-    /// Nothing needs to be known of it any more.
+    /// Returns whether the file is fully durable and no longer needs tracking.
     pub(super) fn can_stop_tracking(&self) -> bool {
         self.length == u64::MAX
             && self.dropped_pages.is_empty()
@@ -154,7 +158,7 @@ impl DurableContent {
             && self.snapshot.is_none()
     }
 
-    /// These bytes are on the disk. What the file had before them and was not synced is a hole there.
+    /// Marks `bytes` as durable. Unsynced appended data before that range becomes a hole on disk.
     pub(super) fn mark_range_synced(&mut self, file: &File, bytes: &Range<u64>) -> io::Result<()> {
         self.commit_truncation(file.metadata()?.len());
         let pages = page_range(bytes);
@@ -172,7 +176,8 @@ impl DurableContent {
         self.snapshot.as_mut().map_or(Ok(()), |snapshot| snapshot.refresh(file, pages))
     }
 
-    /// The disk could not write what was changed. The kernel takes it for written from now on.
+    /// Records a failed sync. The kernel treats the dirty pages as clean from now on, although they never reached the
+    /// disk.
     pub(super) fn mark_sync_failed(&mut self, file: &File, size: u64) -> io::Result<()> {
         self.detect_mapped_writes(file, size)?;
         self.is_truncated = false;
@@ -187,7 +192,7 @@ impl DurableContent {
         Ok(())
     }
 
-    /// Finds what programs changed in their memory.
+    /// Compares the file with its snapshot, and saves the old contents of pages modified through memory mappings.
     fn detect_mapped_writes(&mut self, file: &File, size: u64) -> io::Result<()> {
         let Some(snapshot) = &self.snapshot else { return Ok(()) };
         let changed_pages = snapshot.changed_pages(file, size.min(self.length))?;
@@ -199,8 +204,8 @@ impl DurableContent {
         Ok(())
     }
 
-    /// Makes the file what the disk holds after a loss of power: of the sectors that were changed since the last sync, the first so many
-    /// thousandths are new. Says by how many bytes it became shorter.
+    /// Rolls the file back to its state on disk after a power loss. Of the sectors modified since the last sync, the
+    /// first `torn_permille` thousandths keep their new contents. Returns the number of bytes by which the file shrank.
     pub(super) fn roll_back(mut self, path: &Path, size: u64, torn_permille: u16, now: Duration) -> io::Result<u64> {
         let file = OpenOptions::new().read(true).write(true).open(path)?;
         self.detect_mapped_writes(&file, size)?;
@@ -232,7 +237,7 @@ impl DurableContent {
     }
 }
 
-/// Writes what the disk held, and zeros where it held nothing.
+/// Writes `count` bytes at `start`, taking them from `durable_bytes` and padding with zeros.
 fn write_zero_padded(file: &File, durable_bytes: &[u8], start: u64, count: u64) -> io::Result<()> {
     let mut bytes = vec![0; count as usize];
     let copy_length = durable_bytes.len().min(bytes.len());
@@ -240,7 +245,7 @@ fn write_zero_padded(file: &File, durable_bytes: &[u8], start: u64, count: u64) 
     file.write_all_at(&bytes, start)
 }
 
-/// Reads as much as there is.
+/// Reads until `bytes` is full or the file ends, and returns the number of bytes read.
 pub(super) fn read_at(file: &File, bytes: &mut [u8], start: u64) -> io::Result<usize> {
     let mut bytes_read = 0;
     while bytes_read < bytes.len() {
@@ -252,7 +257,7 @@ pub(super) fn read_at(file: &File, bytes: &mut [u8], start: u64) -> io::Result<u
     Ok(bytes_read)
 }
 
-/// The pages that these bytes are in.
+/// Returns the range of page numbers that covers `bytes`.
 pub(super) fn page_range(bytes: &Range<u64>) -> Range<u64> {
     bytes.start / PAGE..bytes.end.div_ceil(PAGE)
 }

@@ -1,4 +1,4 @@
-//! What befalls disks: a loss of power, a new one, and bits that flip.
+//! Disk faults: power loss, disk replacement and bit flips.
 
 use std::fs::{self, Metadata, OpenOptions};
 use std::io;
@@ -14,9 +14,11 @@ use crate::error::Error;
 use crate::program::NodeId;
 
 impl Engine {
-    /// A node loses power. Nobody is notified. Each file goes back to its last sync with so many thousandths of what was written since, in
-    /// whole sectors, and names go back to the last sync of a folder with as many of the changes since. Filesystems in memory are empty.
-    /// Says how many bytes are gone.
+    /// Simulates a power loss on a node, without notifying its peers. Returns the number of bytes lost.
+    ///
+    /// Each file rolls back to its last sync, plus `torn_permille` thousandths of the sectors written since. Directory
+    /// entries roll back to the last directory sync, plus the same fraction of later changes. In-memory file systems
+    /// are emptied.
     pub fn lose_power(&mut self, node: NodeId, torn_permille: u16) -> Result<u64, Error> {
         self.kill(node)?;
         self.sockets.power_off_node(node);
@@ -41,8 +43,8 @@ impl Engine {
         Ok(lost_bytes)
     }
 
-    /// A node gets a new disk: nothing of its folder is left, but the file `log`. All that runs on it is killed, and nobody is notified. Says
-    /// how many bytes are gone.
+    /// Replaces a node's disk with an empty one, keeping only the file `log`. All processes on the node are killed
+    /// without notifying their peers. Returns the number of bytes lost.
     pub fn replace_disk(&mut self, node: NodeId) -> Result<u64, Error> {
         let unsynced_bytes = self.lose_power(node, 0)?;
         let node = &mut self.nodes[node.0];
@@ -56,8 +58,8 @@ impl Engine {
         Ok(unsynced_bytes + erased_bytes)
     }
 
-    /// Flips one bit of what a node's files hold, at this thousandth of all their bytes but those of the file `log`; `false` if they hold
-    /// nothing.
+    /// Flips one bit in a node's files, at `at_permille` thousandths of their combined length. The file `log` is
+    /// excluded. Returns `false` if the files are all empty.
     pub fn flip_bit(&mut self, node: NodeId, at_permille: u16, bit: u8) -> Result<bool, Error> {
         let node = &self.nodes[node.0];
         let mut files = node.list_files()?;
@@ -80,7 +82,7 @@ impl Engine {
 }
 
 impl Node {
-    /// All files on its disk but the one that the engine lets programs write their errors to.
+    /// Lists all files on the node's disk, except for the log that captures the programs' standard error.
     pub(crate) fn list_files(&self) -> Result<Vec<(PathBuf, Metadata)>, Error> {
         let mut files = Vec::new();
         for volume in self.volumes() {
@@ -91,7 +93,7 @@ impl Node {
     }
 }
 
-/// Removes all that is in a folder, but the file with this inode.
+/// Removes everything in a directory, except for the file with the inode `keep_inode`.
 fn clear_dir(dir: &Path, keep_inode: Option<u64>) -> io::Result<()> {
     for entry in fs::read_dir(dir)? {
         let entry = entry?;
@@ -110,7 +112,7 @@ fn flip_file_bit(path: &Path, offset: u64, bit: u8) -> io::Result<()> {
     file.write_all_at(&[byte[0] ^ 1 << (bit % 8)], offset)
 }
 
-/// All files in a folder and in those below it.
+/// Lists all files in a directory, recursively.
 fn list_files_recursively(dir: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(dir)? {

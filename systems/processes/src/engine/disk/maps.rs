@@ -1,4 +1,5 @@
-//! Files that programs change in their memory (`mmap`), which no system call tells of: they are compared with what they held before.
+//! Tracks changes to memory-mapped files. No system call reports these changes, so the engine compares each file with a
+//! snapshot.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -16,15 +17,15 @@ use crate::engine::descriptors::Kind;
 use crate::engine::disk::content::{DurableContent, PAGE, page_range, read_at};
 use crate::error::Error;
 
-/// More of a file is not copied: what programs change in their memory of such a file survives a loss of power.
+/// The maximum size of a snapshot. For a larger file, changes made through a mapping always survive a power loss.
 const MAX_SNAPSHOT_BYTES: u64 = 256 << 20;
 
-/// What the pages of a file held that are no holes.
+/// A copy of a file's pages by page number, excluding holes.
 #[derive(Debug, Default)]
 pub(super) struct Snapshot(BTreeMap<u64, Vec<u8>>);
 
 impl Snapshot {
-    /// `None` if that would be too much.
+    /// Takes a snapshot of a file. Returns `None` if its data exceeds `MAX_SNAPSHOT_BYTES`.
     pub(super) fn from_file(file: &File) -> io::Result<Option<Snapshot>> {
         let ranges = data_ranges(file, u64::MAX)?;
         if ranges.iter().map(|part| part.end - part.start).sum::<u64>() > MAX_SNAPSHOT_BYTES / PAGE {
@@ -46,14 +47,14 @@ impl Snapshot {
         Ok(())
     }
 
-    /// What the page held, from its beginning.
+    /// Fills `buffer` from the start of the saved page. Leaves it unchanged if the page is a hole.
     pub(super) fn copy_to(&self, page: u64, buffer: &mut [u8]) {
         if let Some(saved_page) = self.0.get(&page) {
             buffer.copy_from_slice(&saved_page[..buffer.len()]);
         }
     }
 
-    /// The pages below `end` that hold something else now.
+    /// Returns the pages before byte offset `end` that differ from the snapshot.
     pub(super) fn changed_pages(&self, file: &File, end: u64) -> io::Result<Vec<u64>> {
         let (mut changed, mut bytes, zeros) = (Vec::new(), vec![0; PAGE as usize], vec![0; PAGE as usize]);
         for page in data_ranges(file, end)?.into_iter().flatten() {
@@ -67,14 +68,14 @@ impl Snapshot {
     }
 }
 
-/// The pages of a file below `end` that are no holes.
+/// Returns the ranges of pages before byte offset `end` that contain data rather than holes.
 fn data_ranges(file: &File, end: u64) -> io::Result<Vec<Range<u64>>> {
     let (mut ranges, mut offset) = (Vec::new(), 0);
     let end = end.min(file.metadata()?.len());
     while offset < end {
         let start = match lseek(file, offset as i64, Whence::SeekData) {
             Ok(start) => start as u64,
-            // only a hole is left
+            // The rest of the file is a hole.
             Err(Errno::ENXIO) => break,
             Err(error) => return Err(error.into()),
         };
@@ -85,7 +86,7 @@ fn data_ranges(file: &File, end: u64) -> io::Result<Vec<Range<u64>>> {
 }
 
 impl Engine {
-    /// A program will have a file in its memory, and can change it there.
+    /// Handles an `mmap` that lets the program modify a file, by taking a snapshot of the file.
     pub(crate) fn handle_mmap(&mut self, call: &Call) -> Result<Action, CallError> {
         let fd = call.int_arg(4);
         let descriptor = self.descriptor(call, fd)?;
@@ -102,7 +103,8 @@ impl Engine {
         Ok(Action::Kernel)
     }
 
-    /// `msync`: what is in this part of the memory goes to its files, or the disk can't write it.
+    /// Implements `msync` by marking the mapped file ranges as durable, or by recording a failed sync if `fails` is
+    /// set.
     pub(super) fn sync_mappings(&mut self, call: &Call, fails: bool) -> Result<(), CallError> {
         let [start, length, ..] = call.args;
         let maps = fs::read_to_string(format!("/proc/{}/maps", call.tid)).unwrap_or_default();
@@ -112,7 +114,7 @@ impl Engine {
                 continue;
             };
             let bytes = overlap.start - mapping.start + offset..overlap.end - mapping.start + offset;
-            // A file without a name is gone with the power.
+            // A deleted file does not survive a power loss, so it needs no tracking.
             let Ok(file) = File::open(path) else { continue };
             let length = file.metadata().map_or(0, |metadata| metadata.len());
             let result = if fails {
@@ -126,7 +128,8 @@ impl Engine {
     }
 }
 
-/// What a line of `/proc/…/maps` says of a file: where it is in memory, from which place in the file on, its inode and its path.
+/// Parses a line of `/proc/<tid>/maps` into the address range, file offset, inode and path. Returns `None` unless it is
+/// a shared file mapping.
 fn parse_shared_mapping(line: &str) -> Option<(Range<u64>, u64, u64, &str)> {
     let path = &line[line.find('/')?..];
     let mut fields = line.split_whitespace();
@@ -137,7 +140,7 @@ fn parse_shared_mapping(line: &str) -> Option<(Range<u64>, u64, u64, &str)> {
     Some((parse_hex(start)?..parse_hex(end)?, parse_hex(offset)?, inode, path))
 }
 
-/// The flags of `msync` that wait until the disk has it.
+/// Returns whether an `msync` call has `MS_SYNC`, which waits for the data to reach the disk.
 pub(super) fn is_synchronous(call: &Call) -> bool {
     call.int_arg(2) & libc::MS_SYNC != 0
 }

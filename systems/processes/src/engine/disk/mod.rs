@@ -1,13 +1,13 @@
-//! A node's disk: what a loss of power leaves of it, and what may be wrong with it.
+//! Models a node's disk, including its faults and the data that survives a power loss.
 //!
-//! Files are written as always, and the engine keeps what it needs to go back.
+//! Programs write to real files. The engine saves enough state to roll back unsynced changes.
 //!
-//! | part | file |
+//! | Topic | Modules |
 //! |---|---|
-//! | what is durable of one file | `content`, `maps` |
-//! | what is durable of names | `names`, and the calls that change them in `naming` |
-//! | writes and syncs | `writes`, `syncs` |
-//! | loss of power, new disks, wrong bits | `loss` |
+//! | Durability of a file's contents | `content`, `maps` |
+//! | Durability of directory entries | `names`, and `naming` for the system calls |
+//! | Writes and syncs | `writes`, `syncs` |
+//! | Power loss, disk replacement and bit flips | `loss` |
 
 mod content;
 mod loss;
@@ -41,23 +41,24 @@ use crate::program::{DiskFault, DiskUse, NodeId};
 #[derive(Debug, Default)]
 pub(crate) struct Disk {
     fault: DiskFault,
-    /// What is durable of the files that were written, by inode. Of all others everything is.
+    /// The durable state of each modified file, by inode. All other files are fully durable.
     files: BTreeMap<u64, DurableContent>,
     pub(crate) journal: DirJournal,
-    /// Files on which programs wait for news: their last name has to go when it is removed.
+    /// The inodes that programs watch for changes. The engine must not keep a hidden link to these files, so that
+    /// deleting one really removes its last link.
     pub(crate) watched: BTreeSet<u64>,
-    /// The change of names that a thread is in the middle of.
+    /// The directory operation that a thread is currently executing.
     pending_dir_op: Option<PendingDirOp>,
-    /// The same of a write that has to be on the disk: the file's inode, and where.
+    /// The inode and byte range of the synchronous write that a thread is currently executing.
     pending_sync_write: Option<(u64, Range<u64>)>,
-    /// What programs print has no name in the node's folder until they all wait.
+    /// Whether the log file is hidden from the node's directory until all programs are blocked.
     pub(crate) hides_log: bool,
-    /// How often it has drawn whether a name is durable.
+    /// The number of random decisions made so far on whether a file sync also makes its directory entry durable.
     rng_draw_count: u64,
     pub(crate) inodes: Inodes,
     pub(crate) fifos: Fifos,
     pub(crate) renames: RenameCookies,
-    /// Threads that wait for a lock.
+    /// The threads that are waiting for a file lock.
     pub(crate) lock_waiters: BTreeMap<ThreadId, LockWait>,
     refused_writes: u64,
     syncs: u64,
@@ -68,7 +69,7 @@ impl Disk {
         self.fault.full
     }
 
-    /// Before a file gets another length.
+    /// Saves the data that is about to be removed by resizing the file at `path` to `length`.
     pub(crate) fn before_resize(&mut self, path: &Path, length: u64, now: Duration) -> Result<(), Error> {
         let Some(metadata) = path.metadata().ok().filter(Metadata::is_file) else { return Ok(()) };
         let content = self.files.entry(metadata.ino()).or_insert_with(|| DurableContent::durable(metadata.len()));
@@ -83,7 +84,7 @@ impl Disk {
         self.files.remove(&copy.ino());
     }
 
-    /// A new file without a name was opened.
+    /// Records the creation of an unnamed file.
     pub(crate) fn record_unnamed_file(&mut self, metadata: &Metadata, wall_time: Duration) {
         self.inodes.record_created(metadata.dev(), metadata.ino(), wall_time);
         self.files.insert(metadata.ino(), DurableContent::durable(0));
@@ -91,12 +92,12 @@ impl Disk {
 }
 
 impl Engine {
-    /// Sets what is wrong with a node's disk from now on.
+    /// Sets the fault that affects a node's disk from now on.
     pub fn set_disk_fault(&mut self, node: NodeId, fault: DiskFault) {
         self.nodes[node.0].disk.fault = fault;
     }
 
-    /// What a node's programs did with its disk since the last call.
+    /// Returns a node's disk activity since the last call.
     pub fn take_disk_use(&mut self, node: NodeId) -> DiskUse {
         let is_syncing = self.tasks.node_threads(node).any(|(_, thread)| matches!(thread.wait, Some(Wait::Disk)));
         let disk = &mut self.nodes[node.0].disk;

@@ -1,8 +1,9 @@
-//! Names that are not on the disk yet: what was made, removed and renamed since the journal was last written.
+//! Tracks directory changes that are not durable yet: creations, removals and renames since the last journal commit.
 //!
-//! `fsync(2)` promises a name when its folder was synced. ext4, XFS and btrfs write their journal then, with all changes of names that
-//! came before, and they keep the order: no later change survives a loss of power without the earlier ones. A sync of the file alone
-//! may bring its own name along, and mostly does there.
+//! `fsync(2)` guarantees a directory entry only after the directory has been synced. ext4, XFS and btrfs then commit
+//! their journal, including all earlier directory changes. They also preserve order, so a change never survives a power
+//! loss unless all earlier changes do. Syncing only the file may also persist its entry, and on those file systems it
+//! usually does.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ffi::OsString;
@@ -18,39 +19,39 @@ use nix::sys::stat::fstat;
 
 use crate::engine::disk::content::WRITEBACK_DELAY;
 
-/// A journal has room for so many changes, and is written before it is full.
+/// The maximum number of changes in the journal. Beyond this, the oldest changes are committed.
 const JOURNAL_CAPACITY: usize = 1024;
 
-/// A name in a folder.
+/// A directory entry, identified by its directory and file name.
 #[derive(Clone, Debug)]
 pub(super) struct EntryName {
-    /// The folder's inode.
+    /// The directory's inode.
     pub(super) dir_inode: u64,
     pub(super) name: OsString,
 }
 
-/// What happened to a name.
+/// The kind of change made to a directory entry.
 #[derive(Debug)]
 pub(super) enum ChangeKind {
     Created,
-    /// A file that there was has it too.
+    /// The entry is a new hard link to an existing file.
     Linked,
     Removed(SavedEntry),
     Renamed {
         from: EntryName,
         replaced: Option<SavedEntry>,
     },
-    /// The inode is that of what has the other name now.
+    /// The entry was swapped with `with`. `inode` is the file that `with` now refers to.
     Exchanged {
         with: EntryName,
         inode: u64,
     },
 }
 
-/// What had a name that is gone.
+/// A removed file or directory, saved so that the removal can be undone.
 #[derive(Debug)]
 pub(super) enum SavedEntry {
-    /// It has another name in the folder for what was removed.
+    /// A file, preserved as a numbered hard link in the directory for removed files.
     File {
         number: u64,
         inode: u64,
@@ -61,28 +62,28 @@ pub(super) enum SavedEntry {
     },
 }
 
-/// A change of names that the disk may not know of yet.
+/// A directory change that may not be durable yet.
 #[derive(Debug)]
 pub(super) struct Change {
     pub(super) entry: EntryName,
     pub(super) kind: ChangeKind,
-    /// What has the name now.
+    /// The inode that the entry refers to after the change.
     pub(super) inode: u64,
-    /// The filesystem: each has a journal of its own.
+    /// The index of the file system. Each file system has its own journal.
     pub(super) volume: usize,
     pub(super) time: Duration,
-    /// The sync of the file brought its name along.
+    /// Whether syncing the file also made this entry durable.
     pub(super) synced: bool,
 }
 
 #[derive(Debug, Default)]
 pub(crate) struct DirJournal {
-    /// The oldest first.
+    /// The uncommitted changes, oldest first.
     changes: VecDeque<Change>,
-    /// Where removed files are kept.
+    /// The directory that holds hard links to removed files.
     store_dir: PathBuf,
     last_link_number: u64,
-    /// How many names each file has there, which programs must not see.
+    /// The number of hard links in `store_dir` for each inode. These links must be hidden from programs.
     hidden_links: BTreeMap<u64, u64>,
 }
 
@@ -96,7 +97,7 @@ impl DirJournal {
         fs::create_dir_all(&self.store_dir)
     }
 
-    /// So many of a file's names are the engine's.
+    /// Returns the number of hard links to this inode that belong to the engine.
     pub(crate) fn hidden_link_count(&self, inode: u64) -> u64 {
         self.hidden_links.get(&inode).copied().unwrap_or_default()
     }
@@ -105,7 +106,7 @@ impl DirJournal {
         self.store_dir.join(number.to_string())
     }
 
-    /// Gives what is about to lose its name another one.
+    /// Saves a file or directory that is about to be removed. A file gets a hard link in the store.
     pub(super) fn save_entry(&mut self, path: &Path) -> io::Result<SavedEntry> {
         let metadata = path.symlink_metadata()?;
         if metadata.is_dir() {
@@ -117,10 +118,10 @@ impl DirJournal {
         Ok(SavedEntry::File { number: self.last_link_number, inode: metadata.ino() })
     }
 
-    /// The name is gone for good, or never went.
+    /// Discards a saved entry, because its removal has become durable or did not happen.
     pub(super) fn discard_saved(&mut self, saved: Option<&SavedEntry>) {
         if let Some(&SavedEntry::File { number, inode }) = saved {
-            // It is only gone already where a caller emptied the cluster's folder.
+            // This fails only if the engine's caller has emptied the cluster's directory.
             let _ = fs::remove_file(self.store_path(number));
             self.decrement_hidden_links(inode);
         }
@@ -141,7 +142,7 @@ impl DirJournal {
         self.commit_expired(now);
     }
 
-    /// The oldest changes come to the disk by themselves.
+    /// Commits the changes that exceed the journal's capacity or the writeback delay.
     fn commit_expired(&mut self, now: Duration) {
         let is_old = |change: &Change| now.saturating_sub(change.time) > WRITEBACK_DELAY;
         while self.changes.len() > JOURNAL_CAPACITY || self.changes.front().is_some_and(is_old) {
@@ -150,7 +151,7 @@ impl DirJournal {
         }
     }
 
-    /// Some changes are on the disk now.
+    /// Commits the changes that match the predicate, making them durable.
     pub(super) fn commit(&mut self, should_commit: impl Fn(&Change) -> bool) {
         let committed: VecDeque<Change>;
         (committed, self.changes) = std::mem::take(&mut self.changes).into_iter().partition(should_commit);
@@ -159,7 +160,8 @@ impl DirJournal {
         }
     }
 
-    /// Whether the disk knows nothing of a file: it was made, and that is all. What happened in a folder can be taken back only with it.
+    /// Returns whether a file's only change is its uncommitted creation, so that the disk has no trace of it. A
+    /// directory with pending changes does not qualify, because undoing those changes requires the directory.
     pub(super) fn was_never_persisted(&self, inode: u64) -> bool {
         let mut file_changes = self.changes.iter().filter(|change| change.involves(inode));
         matches!(
@@ -168,20 +170,21 @@ impl DirJournal {
         ) && !self.changes.iter().any(|change| change.entry.dir_inode == inode)
     }
 
-    /// Such a file is removed, as if it had never been.
+    /// Forgets a removed file that never reached the disk, as if it had never existed.
     pub(super) fn forget_if_never_persisted(&mut self, inode: u64) {
         if self.was_never_persisted(inode) {
             self.changes.retain(|change| !change.involves(inode));
         }
     }
 
-    /// The changes that gave this file a name.
+    /// Returns the unsynced changes that gave this file a name.
     pub(super) fn unsynced_changes_for(&mut self, inode: u64) -> impl Iterator<Item = &mut Change> {
         self.changes.iter_mut().filter(move |change| change.involves(inode) && !change.synced)
     }
 
-    /// Makes the names what the disk has after a loss of power: the first so many thousandths of the changes survive it, and names that
-    /// were synced with their file. Says how many bytes lost their name.
+    /// Rolls directories back to their state on disk after a power loss. The first `kept_permille` thousandths of the
+    /// changes survive, as do entries that were synced with their file. Returns the total size of the files that were
+    /// lost.
     pub(super) fn roll_back(&mut self, roots: &[PathBuf], kept_permille: u16, now: Duration) -> io::Result<u64> {
         self.commit_expired(now);
         let mut lost_changes = std::mem::take(&mut self.changes);
@@ -201,11 +204,11 @@ impl DirJournal {
         Ok(lost_bytes)
     }
 
-    /// Takes a change back, which is the last that is left.
+    /// Undoes a change, which must be the most recent one remaining. Returns the number of bytes lost.
     fn undo(&self, change: &Change, dirs: &mut BTreeMap<u64, OwnedFd>) -> io::Result<u64> {
-        // A folder is missing where something else than a program removed it.
+        // The directory is missing only if something other than a simulated program removed it.
         let Some(changed_path) = entry_path(dirs, &change.entry) else { return Ok(0) };
-        // A folder that was brought back has another inode.
+        // A directory that an earlier undo recreated has a new inode.
         let current_inode = dirs.get(&change.inode).map(fstat).transpose()?.map(|dir| dir.st_ino);
         let is_same_file = changed_path
             .symlink_metadata()
@@ -226,7 +229,7 @@ impl DirJournal {
             _ => {}
         }
         match change.kind.saved() {
-            // A file that was synced with this name has it.
+            // A file that was synced under this name keeps the name.
             _ if changed_path.symlink_metadata().is_ok() => {}
             Some(SavedEntry::File { number, .. }) => fs::rename(self.store_path(*number), &changed_path)?,
             Some(SavedEntry::Directory { inode, mode }) => {
@@ -263,7 +266,7 @@ fn remove_entry(path: &Path) -> io::Result<u64> {
         return Ok(if metadata.is_file() { metadata.len() } else { 0 });
     }
     match fs::remove_dir(path) {
-        // A file in it was synced with its name.
+        // The directory contains a file whose entry was synced.
         Err(error) if error.kind() == io::ErrorKind::DirectoryNotEmpty => Ok(0),
         result => result.map(|()| 0),
     }
@@ -274,7 +277,8 @@ fn entry_path(dirs: &BTreeMap<u64, OwnedFd>, name: &EntryName) -> Option<PathBuf
     Some(Path::new(&format!("/proc/self/fd/{}", dir.as_raw_fd())).join(&name.name))
 }
 
-/// Opens a folder and all below it, by their inodes: they may be renamed meanwhile.
+/// Opens a directory and all its subdirectories, keyed by inode. The descriptors stay valid if the directories are
+/// renamed.
 fn open_dirs_recursively(dir: &Path, dirs: &mut BTreeMap<u64, OwnedFd>) -> io::Result<()> {
     let handle = File::open(dir)?;
     dirs.insert(handle.metadata()?.ino(), handle.into());

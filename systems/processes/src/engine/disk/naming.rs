@@ -1,4 +1,4 @@
-//! Calls that make, remove and rename files, followed for the sake of [`crate::engine::disk::names`].
+//! Intercepts the calls that create, remove and rename files, and records them in [`crate::engine::disk::names`].
 
 use std::fs::{self, File, OpenOptions};
 use std::os::fd::AsRawFd;
@@ -18,18 +18,18 @@ use crate::engine::paths::Translated;
 use crate::engine::tasks::ExitAction;
 use crate::error::Error;
 
-/// A name that a call is about, as the engine reaches it.
+/// The directory entry that a call operates on, with a path that the engine can use.
 #[derive(Debug)]
 pub(crate) struct EntryLocation {
-    /// Holds the folder by its descriptor, whatever becomes of its path.
+    /// Keeps the directory open, so that `path` stays valid if the directory is renamed.
     _dir: File,
     path: PathBuf,
     name: EntryName,
-    /// None for a filesystem that keeps nothing, or one of the real machine.
+    /// The index of the volume, or `None` for a non-persistent or host file system.
     volume: Option<usize>,
 }
 
-/// What a call is about to do to names.
+/// A directory operation that a call is about to perform.
 #[derive(Debug)]
 pub(crate) enum PendingDirOp {
     Create(EntryLocation),
@@ -38,7 +38,7 @@ pub(crate) enum PendingDirOp {
 }
 
 impl Engine {
-    /// Calls that change names.
+    /// Handles the calls that create, remove or rename directory entries.
     pub(crate) fn handle_dir_op(&mut self, call: &Call) -> Result<Action, CallError> {
         if creates_device(call) {
             return Err(Errno::EPERM.into());
@@ -50,7 +50,7 @@ impl Engine {
             (call.number, &pending_op)
             && self.node(call).disk.fault.full
         {
-            // An empty file takes no room, and a folder does.
+            // A directory needs disk space, unlike an empty file.
             self.node(call).disk.refused_writes += 1;
             return Err(Errno::ENOSPC.into());
         }
@@ -62,7 +62,8 @@ impl Engine {
         Ok(Action::KernelThen(registers, on_exit))
     }
 
-    /// What the call will do if it succeeds; `None` if it can't, or nobody has to know.
+    /// Returns the operation that the call performs if it succeeds, or `None` if it cannot succeed or needs no
+    /// tracking.
     fn prepare_dir_op(
         &mut self,
         call: &Call,
@@ -87,7 +88,7 @@ impl Engine {
         }
     }
 
-    /// Keeps what is about to lose its name, if the disk has it.
+    /// Saves an entry that is about to be removed or replaced, if a power loss could bring it back.
     fn save_for_rollback(
         &mut self,
         call: &Call,
@@ -131,7 +132,7 @@ impl Engine {
         creates
     }
 
-    /// Sees to what became of the names.
+    /// Records the outcome of the pending directory operation after its system call returns.
     pub(crate) fn finish_dir_op(&mut self, call: &Call, result: i64) {
         let (now, wall_time) = (self.time.now(), self.wall_time(call));
         let node = self.node(call);
@@ -146,7 +147,7 @@ impl Engine {
             PendingDirOp::Create(location) => {
                 let Ok(metadata) = location.path.symlink_metadata() else { return };
                 node.disk.fifos.any_created |= metadata.file_type().is_fifo();
-                // Another name for a file that there was is no new file.
+                // A hard link does not create a new file.
                 let is_new = !matches!(call.number, S::link | S::linkat);
                 if is_new {
                     node.disk.inodes.record_created(metadata.dev(), metadata.ino(), wall_time);

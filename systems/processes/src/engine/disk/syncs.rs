@@ -1,4 +1,4 @@
-//! `fsync` and its relatives. The real disk would only take time.
+//! Emulates `fsync` and related calls. The real disk is never synced, because that would only waste time.
 
 use std::fs::File;
 use std::os::fd::OwnedFd;
@@ -21,14 +21,15 @@ use crate::engine::vfs::{MountKind, SYSTEM_DIR};
 use crate::error::Error;
 use crate::program::{DiskFault, NodeId};
 
-/// Which stream of the run's seed a node's disk draws from: none of its programs gets there.
+/// The RNG stream that decides whether a sync also persists a directory entry. No program uses this stream number.
 const DISK_RNG_STREAM: u64 = u64::MAX - 1;
 
 /// The kinds of mount whose private files are stored on the node's disk.
 pub(super) const ON_DISK: [MountKind; 3] = [MountKind::Node, MountKind::Temporary, MountKind::Root];
 
 impl Engine {
-    /// The wait for the disk, if it takes time and the thread has not waited yet.
+    /// Returns an action that blocks for the sync latency, or `None` if there is no latency or the thread has already
+    /// waited.
     pub(super) fn wait_for_disk(&mut self, call: &Call) -> Option<Action> {
         let latency = self.node(call).disk.fault.sync_takes;
         if latency.is_zero() || std::mem::take(&mut self.thread(call.thread).sync_completed) {
@@ -83,7 +84,7 @@ impl Engine {
             }
             return Ok(());
         }
-        // It writes no metadata, so that nobody finds what was added.
+        // `sync_file_range` writes no metadata, so appended data would still be unreachable after a power loss.
         if sync_lies || call.number == S::sync_file_range {
             return Ok(());
         }
@@ -100,6 +101,7 @@ impl Engine {
         }
         let disk = &mut node.disk;
         let mut entry_changes = disk.journal.unsynced_changes_for(file_stat.st_ino).peekable();
+        // Syncing a file may or may not persist its directory entry, so decide at random.
         if entry_changes.peek().is_some() {
             disk.rng_draw_count += 1;
             let persists_entry =
@@ -111,7 +113,7 @@ impl Engine {
         Ok(())
     }
 
-    /// Makes all durable that programs wrote to a node's disk, as if it had been there for long.
+    /// Makes everything that programs have written to a node's disk durable, as if it had been written long ago.
     pub fn sync_disk(&mut self, node: NodeId) {
         let disk = &mut self.nodes[node.0].disk;
         disk.files.values_mut().for_each(DurableContent::mark_writes_synced);
@@ -119,7 +121,7 @@ impl Engine {
         disk.journal.commit(|_| true);
     }
 
-    /// The same with what programs changed in their memory.
+    /// Like [`Engine::sync_disk`], but also covers changes made through memory mappings.
     fn sync_all(&mut self, node: NodeId) -> Result<(), Error> {
         self.sync_disk(node);
         let node = &mut self.nodes[node.0];
@@ -139,12 +141,12 @@ impl Node {
         ON_DISK.into_iter().flat_map(|kind| self.files.private_layers(kind)).map(Path::to_owned).collect()
     }
 
-    /// Whether this real path is in one of the node's filesystems that a loss of power empties.
+    /// Returns whether a real path is on one of the node's in-memory file systems, which a power loss empties.
     pub(crate) fn is_in_memory(&self, path: &Path) -> bool {
         self.files.private_layers(MountKind::Memory).any(|layer| path.starts_with(layer))
     }
 
-    /// Where the node has what is not in its own folder.
+    /// Returns the directory that stores the node's files from outside its own directory.
     pub(crate) fn system_dir(&self) -> PathBuf {
         self.dir.with_file_name(SYSTEM_DIR).join(&self.machine.name)
     }

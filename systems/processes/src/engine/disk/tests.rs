@@ -1,4 +1,4 @@
-//! Random changes of a file, and what a loss of power makes of it.
+//! Applies random changes to a file and checks its contents after a power loss.
 
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt;
@@ -9,7 +9,8 @@ use rand_chacha::rand_core::{RngCore, SeedableRng};
 
 use super::content::DurableContent;
 
-/// Changes a file at random, loses power, and says what it held when it was last synced, at the end, and afterwards.
+/// Modifies a file at random and simulates a power loss. Returns the contents at the last sync, just before the power
+/// loss, and after it.
 fn simulate_power_loss(seed: u64, torn_permille: u16) -> [Vec<u8>; 3] {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("file");

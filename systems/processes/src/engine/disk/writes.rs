@@ -1,4 +1,5 @@
-//! Writes to files: what the disk holds is noted before it is overwritten, and a full disk has room only where it was taken before.
+//! Handles file writes. Durable data is saved before it is overwritten, and a full disk accepts writes only to space
+//! that is already allocated.
 
 use std::fs::{self, File};
 use std::ops::Range;
@@ -23,7 +24,7 @@ const RWF_SYNC: i32 = 4;
 const RWF_APPEND: i32 = 16;
 
 impl Engine {
-    /// A program writes to a file.
+    /// Handles a write to a regular file.
     pub(crate) fn handle_file_write(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
         let [fd, address, count, offset, ..] = call.args;
         let is_single_buffer = matches!(call.number, S::write | S::pwrite64);
@@ -37,7 +38,7 @@ impl Engine {
         let write_plan = self.prepare_write(call, fd as i32, inode, has_offset.then_some(offset), count, rwf_flags)?;
         let Some(PreparedWrite { bytes, is_synced }) = write_plan else { return Ok(Action::Kernel) };
         if bytes.end - bytes.start < count && !is_single_buffer {
-            // Only the kernel could write a part of several places.
+            // A partial vectored write is not emulated, so fail the whole write.
             self.node(call).disk.refused_writes += 1;
             return Err(Errno::ENOSPC.into());
         }
@@ -55,8 +56,8 @@ impl Engine {
         Ok(Action::Kernel)
     }
 
-    /// Notes what the disk holds where a program is about to write `count` bytes: at `offset`, or where its descriptor is. `None` for the
-    /// file that the engine lets programs write their errors to.
+    /// Saves the durable data that a write of `count` bytes is about to overwrite. The write starts at `offset`, or at
+    /// the descriptor's file offset. Returns `None` for the node's log file.
     pub(crate) fn prepare_write(
         &mut self,
         call: &Call,
@@ -98,17 +99,17 @@ impl Engine {
         Ok(Some(PreparedWrite { bytes, is_synced }))
     }
 
-    /// Whether an open file is on a disk that is full. What is in memory never is.
+    /// Returns whether an open file is on a full disk. In-memory file systems are never full.
     fn is_on_full_disk(&mut self, call: &Call, path: &Path) -> bool {
         let node = self.node(call);
         node.disk.fault.full && fs::read_link(path).is_ok_and(|real_path| node.volume(&real_path).is_some())
     }
 
-    /// Room that a program takes on the disk counts as written.
+    /// Handles `fallocate`. Allocated space counts as written.
     pub(crate) fn handle_fallocate(&mut self, call: &Call) -> Result<Action, CallError> {
         let [fd, _, start, length, ..] = call.args;
         let inode = self.descriptor(call, fd as i32)?.inode;
-        // Without a flag, or with the one that keeps the file's length; the others free room.
+        // Only mode 0 and `FALLOC_FL_KEEP_SIZE` are treated as allocating space. The other modes free it.
         let allocates = call.int_arg(1) & !libc::FALLOC_FL_KEEP_SIZE == 0;
         let path = PathBuf::from(format!("/proc/{}/fd/{fd}", call.tid));
         let size = fs::metadata(&path).map_err(|_| Errno::EBADF)?.len();
@@ -130,20 +131,21 @@ impl Engine {
     }
 }
 
-/// Up to where a file of this size has room on a full disk: its last block is its own.
+/// Returns the offset up to which a file can be written on a full disk. The rest of the file's last block is already
+/// allocated.
 fn writable_limit(size: u64, content: &DurableContent) -> u64 {
     size.next_multiple_of(PAGE).max(content.allocated_length)
 }
 
-/// A write that was noted.
+/// A write that the engine has prepared for.
 pub(crate) struct PreparedWrite {
-    /// Where there is room for it.
+    /// The byte range to write, which may be shortened if the disk is full.
     pub(crate) bytes: Range<u64>,
-    /// The disk has it when the call returns.
+    /// Whether the data must be durable when the call returns.
     is_synced: bool,
 }
 
-/// The end of a write that the program wants on the disk.
+/// Finishes a synchronous write by marking the written range as durable, subject to disk faults.
 fn finish_sync_write(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     let disk = &mut engine.node(call).disk;
     let Some((inode, bytes)) = disk.pending_sync_write.take() else { return Ok(result) };

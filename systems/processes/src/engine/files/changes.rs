@@ -1,4 +1,5 @@
-//! Calls that give a file another length, other times, or other permissions: its times are the node's, not the real ones.
+//! Handles calls that change a file's length, timestamps or permissions. Timestamps come from the node's clock rather
+//! than the host's.
 
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt;
@@ -31,7 +32,7 @@ fn finish_attribute_change(engine: &mut Engine, call: &Call, result: i64) -> Res
         return Ok(result);
     }
     let path = engine.real_path_of(call)?;
-    // The only link left to follow is one in `/proc` that stands for a descriptor.
+    // The only symlinks left to follow are descriptor links in `/proc`.
     let metadata = if path.starts_with("/proc") { path.metadata() } else { path.symlink_metadata() };
     let Ok(metadata) = metadata else { return Ok(result) };
     let wall_time = engine.wall_time(call);
@@ -48,7 +49,8 @@ fn finish_attribute_change(engine: &mut Engine, call: &Call, result: i64) -> Res
     Ok(result)
 }
 
-/// When a file was read and changed by what the program says: the real file has the times that it named.
+/// Returns the access and modification times that a `utime`-family call has set. Explicit times are read back from the
+/// real file.
 fn requested_times(
     call: &Call,
     metadata: &Metadata,

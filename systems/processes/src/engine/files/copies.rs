@@ -1,4 +1,4 @@
-//! Bytes that the kernel copies from one descriptor to another, past the program: `sendfile`, `splice`, `copy_file_range`.
+//! Handles `sendfile`, `splice` and `copy_file_range`, which copy data between descriptors inside the kernel.
 
 use std::fs;
 use std::rc::Rc;
@@ -14,7 +14,8 @@ use crate::engine::descriptors::{Descriptor, Kind, query_fd_info};
 use crate::engine::poll::is_ready;
 use crate::engine::tasks::{ExitAction, Wait, WatchedFd};
 
-/// Who copies: from a descriptor and a place in it, which may be that of the descriptor, to another.
+/// The arguments of a copy call. Each offset is passed as an address, and 0 means that the descriptor's own file offset
+/// is used.
 struct CopyArgs {
     fd_in: i32,
     off_in: u64,
@@ -36,7 +37,7 @@ impl Engine {
         let source = self.descriptor(call, copy_args.fd_in)?;
         let target = self.descriptor(call, copy_args.fd_out)?;
         if source.kind == Kind::Random {
-            // Its bytes would be the real machine's.
+            // The data would come from the host's random number generator.
             return Err(Errno::EINVAL.into());
         }
         let mut call = *call;
@@ -71,7 +72,7 @@ impl Engine {
 }
 
 impl Engine {
-    /// `vmsplice`: memory goes through a pipe. Whether its pages are moved or copied is not to be seen.
+    /// Handles `vmsplice` as `writev` or `readv`. A program cannot tell whether the pages were moved or copied.
     pub(crate) fn handle_vmsplice(&mut self, call: &Call) -> Result<Action, CallError> {
         if !matches!(self.descriptor(call, call.int_arg(0))?.kind, Kind::Pipe | Kind::Output) {
             return Err(Errno::EBADF.into());
@@ -91,10 +92,10 @@ impl Engine {
     }
 }
 
-/// How much the source has at most.
+/// Returns an upper bound on the number of bytes that the source can supply.
 fn max_available_bytes(call: &Call, copy_args: &CopyArgs, source: &Descriptor) -> Result<u64, CallError> {
     if source.kind != Kind::File {
-        // as much as a pipe holds that somebody made as large as possible
+        // This is the largest capacity that a pipe can be given.
         return Ok(1 << 20);
     }
     let path = format!("/proc/{}/fd/{}", call.tid, copy_args.fd_in);

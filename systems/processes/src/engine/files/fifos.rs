@@ -1,4 +1,4 @@
-//! FIFOs: who opens one end waits until somebody has the other, here and not in the kernel.
+//! Emulates the blocking `open` of a FIFO. The thread waits for the other end in the engine rather than in the kernel.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
@@ -14,17 +14,18 @@ use crate::engine::processor::Registers;
 use crate::engine::tasks::{ExitAction, ThreadId, Wait};
 use crate::program::NodeId;
 
-/// The FIFOs of a node that are being opened.
+/// The state of in-progress FIFO opens on a node.
 #[derive(Debug, Default)]
 pub(crate) struct Fifos {
-    /// A program made one. Before that, nobody has to look for them.
+    /// Whether a program has created a FIFO. Until then, `open` does not need to check for FIFOs.
     pub(crate) any_created: bool,
     pending_opens: BTreeMap<ThreadId, PendingOpen>,
-    /// Writing ends that the engine has open while a program is about to have one: a reader would else find the end, by the inode.
+    /// Write ends that the engine holds open until a program opens its own, by inode. Without them, a reader would see
+    /// a premature EOF.
     held_writers: BTreeMap<u64, File>,
 }
 
-/// A thread that waits for the other end.
+/// A thread's `open` call that is waiting for the other end of a FIFO.
 #[derive(Debug)]
 struct PendingOpen {
     path: PathBuf,
@@ -33,7 +34,7 @@ struct PendingOpen {
 }
 
 impl Engine {
-    /// What becomes of the open of a FIFO; `None` if the file is none, or the call does not wait.
+    /// Handles the `open` of a FIFO. Returns `None` if the file is not a FIFO or the call does not block.
     pub(super) fn open_fifo(&mut self, call: &Call, registers: Registers, path: PathBuf, flags: i32) -> Option<Action> {
         let access = flags & libc::O_ACCMODE;
         let is_fifo = |metadata: &fs::Metadata| metadata.file_type().is_fifo();
@@ -49,7 +50,7 @@ impl Engine {
         }
         let fifos = &mut self.node(call).disk.fifos;
         fifos.pending_opens.remove(&call.thread);
-        // With both ends open here, the kernel has nothing to wait for.
+        // While the engine has both ends open, the program's `open` cannot block in the kernel.
         if let Ok(both_ends) = open_nonblocking(&pending_open.path, true, true) {
             fifos.held_writers.insert(inode, both_ends);
         }
@@ -60,7 +61,7 @@ impl Engine {
         Some(Action::KernelThen(registers, on_exit))
     }
 
-    /// A program has opened an end. If it reads and the one who writes still waits, the engine has that end until then.
+    /// Finishes the `open` of a FIFO. If no program has the write end open yet, the engine holds it until one does.
     fn finish_fifo_open(&mut self, call: &Call, fd: i32) {
         let path = PathBuf::from(format!("/proc/{}/fd/{fd}", call.tid));
         let Ok(metadata) = fs::metadata(&path) else { return };
@@ -71,7 +72,7 @@ impl Engine {
         held_writers.extend(writer.map(|writer| (metadata.ino(), writer)));
     }
 
-    /// Whether a thread need not wait any more.
+    /// Returns whether the other end of the FIFO is open or being opened, so that the thread can stop waiting.
     fn has_other_end(&self, node: NodeId, pending_open: &PendingOpen) -> bool {
         if pending_open.is_writer {
             return open_nonblocking(&pending_open.path, false, true).is_ok();
@@ -83,29 +84,29 @@ impl Engine {
         others.iter().any(is_pending_writer) || self.has_fifo_writer(node, pending_open.inode)
     }
 
-    /// Whether a process has a descriptor on which it writes to this FIFO.
+    /// Returns whether a process on the node has this FIFO open for writing.
     fn has_fifo_writer(&self, node: NodeId, inode: u64) -> bool {
         let processes = self.tasks.processes.values().filter(|process| process.node == node);
         processes.into_iter().any(|process| {
-            // It may be about to end.
+            // Ignore errors, because the process may be exiting.
             let open_fds = fs::read_dir(format!("/proc/{}/fd", process.pid)).into_iter().flatten().flatten();
             open_fds.into_iter().any(|descriptor| {
                 let is_same_fifo = fs::metadata(descriptor.path()).is_ok_and(|metadata| metadata.ino() == inode);
-                // A link to a descriptor has the permissions with which it was opened.
+                // The permissions of a `/proc` descriptor link reflect the mode that it was opened with.
                 is_same_fifo && descriptor.metadata().is_ok_and(|link| link.mode() & 0o200 != 0)
             })
         })
     }
 }
 
-/// Whether the other end of a FIFO has come that this thread opens.
+/// Returns whether the thread's pending FIFO `open` can proceed.
 fn can_open_fifo(engine: &Engine, thread: ThreadId) -> bool {
     let node = engine.tasks.threads[&thread].node;
     let pending_open = engine.nodes[node.0].disk.fifos.pending_opens.get(&thread);
     pending_open.is_none_or(|pending_open| engine.has_other_end(node, pending_open))
 }
 
-/// Opens a FIFO without waiting: only to write fails where nobody reads.
+/// Opens a FIFO without blocking. A write-only open fails if there is no reader.
 fn open_nonblocking(path: &Path, read: bool, write: bool) -> io::Result<File> {
     OpenOptions::new().read(read).write(write).custom_flags(libc::O_NONBLOCK).open(path)
 }

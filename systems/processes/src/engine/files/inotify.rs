@@ -1,4 +1,4 @@
-//! `inotify`: programs learn of new and changed files, in the order in which these came.
+//! Supports `inotify`, which reports file changes to programs in the order in which they happened.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt;
@@ -6,11 +6,11 @@ use std::os::unix::fs::MetadataExt;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 
-/// An event: the watch, what happened, a number, and how long the name is that follows.
+/// The size of `struct inotify_event` without its name: `wd`, `mask`, `cookie` and `len`.
 const EVENT_BYTES: usize = 16;
 
 impl Engine {
-    /// A program wants to know what happens to a file.
+    /// Handles `inotify_add_watch`, and records that the file is watched.
     pub(super) fn handle_inotify_add_watch(&mut self, call: &Call) -> Result<Action, CallError> {
         let translated = self.translate_paths(call)?;
         if let [Some(file), _] = &translated.files
@@ -23,13 +23,14 @@ impl Engine {
     }
 }
 
-/// Whether this descriptor tells of files.
+/// Returns whether a descriptor is an inotify instance.
 pub(crate) fn is_inotify_fd(call: &Call, fd: i32) -> bool {
     let link = fs::read_link(format!("/proc/{}/fd/{fd}", call.tid));
     link.is_ok_and(|link| link.as_os_str() == "anon_inode:inotify")
 }
 
-/// A program read events. The number that joins the two of a renamed file counts those of the whole machine.
+/// Rewrites the cookies in the events that a program has read. The kernel's cookie, which pairs the two events of a
+/// rename, counts renames on the whole host.
 pub(crate) fn rewrite_inotify_cookies(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     let Ok(count) = usize::try_from(result) else { return Ok(result) };
     let mut events = call.memory().read_bytes(call.args[1], count)?;
@@ -48,7 +49,7 @@ pub(crate) fn rewrite_inotify_cookies(engine: &mut Engine, call: &Call, result: 
     Ok(result)
 }
 
-/// The numbers of renamed files, as programs see them.
+/// Maps the kernel's rename cookies to deterministic values.
 #[derive(Debug, Default)]
 pub(crate) struct RenameCookies {
     last_cookie: u32,
@@ -56,7 +57,8 @@ pub(crate) struct RenameCookies {
 }
 
 impl RenameCookies {
-    /// The two events of one file follow one another.
+    /// Returns the virtual cookie. The two events of a rename are adjacent, so only the last cookie needs to be
+    /// remembered.
     fn virtual_cookie(&mut self, host_cookie: u32) -> u32 {
         if self.host_cookie != host_cookie {
             (self.last_cookie, self.host_cookie) = (self.last_cookie + 1, host_cookie);

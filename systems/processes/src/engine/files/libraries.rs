@@ -1,5 +1,7 @@
-//! The standard library of C++ draws `std::random_device` from the processor, where nobody can catch it. Programs get a copy of that library
-//! that finds no such instructions in the processor, and asks the kernel.
+//! Patches libstdc++ so that `std::random_device` is deterministic.
+//!
+//! The library gets random numbers from CPU instructions that the engine cannot intercept. Programs load a patched copy
+//! that does not detect those instructions, and so falls back to the kernel.
 
 use std::fs;
 use std::io;
@@ -12,18 +14,19 @@ use nix::sys::statvfs::{FsFlags, statvfs};
 use crate::engine::Engine;
 use crate::engine::calls::Call;
 
-/// What the file's name begins with.
+/// The prefix of the library's file name.
 const LIBSTDCXX_PREFIX: &str = "libstdc++.so";
 
-/// `cpuid`, and what stands in its place: `xor eax, eax`. A processor whose highest question is 0 has nothing to tell of itself.
+/// The `cpuid` instruction, followed by its replacement, `xor eax, eax`. A maximum `cpuid` leaf of 0 means that the CPU
+/// reports no features.
 const CPUID: [u8; 2] = [0x0f, 0xa2];
 const XOR_EAX_EAX: [u8; 2] = [0x31, 0xc0];
 
-/// So far from the instructions that draw numbers the library asks for them.
+/// The byte range around an `rdrand` or `rdseed` instruction in which the library's `cpuid` checks are found.
 const CPUID_SEARCH_RANGE: Range<i64> = -512..2048;
 
 impl Engine {
-    /// The library to open in the place of this one, if it is one that draws numbers by itself.
+    /// Returns the patched library to open instead of `path`, or `None` if no replacement is needed or possible.
     pub(super) fn patched_library_path(&mut self, call: &Call, path: &Path) -> Option<PathBuf> {
         if !path.file_name()?.to_str()?.starts_with(LIBSTDCXX_PREFIX) {
             return None;
@@ -41,7 +44,7 @@ impl Engine {
 /// `index` makes the file name unique. Returns `None` if the library needs no patch or the copy could not be executed.
 fn copy_library(path: &Path, directory: &Path, index: usize) -> io::Result<Option<PathBuf>> {
     let mut library = fs::read(path)?;
-    // No program can be run from a folder that was mounted so.
+    // Code cannot be executed from a `noexec` mount.
     let is_noexec = statvfs(directory).is_ok_and(|fs_stat| fs_stat.flags().contains(FsFlags::ST_NOEXEC));
     if !disable_hardware_rng(&mut library) || is_noexec {
         return Ok(None);
@@ -51,9 +54,9 @@ fn copy_library(path: &Path, directory: &Path, index: usize) -> io::Result<Optio
     Ok(Some(copy))
 }
 
-/// Whether it draws numbers from the processor, and does not any more.
+/// Patches out the `cpuid` checks near hardware RNG instructions. Returns whether anything was patched.
 fn disable_hardware_rng(library: &mut [u8]) -> bool {
-    // `rdrand` and `rdseed` of a register
+    // Matches `rdrand` and `rdseed` with a register operand.
     let is_rng_instruction = |code: &[u8]| matches!(code, [0x0f, 0xc7, 0xf0..=0xff]);
     let rng_offsets: Vec<i64> = (0_i64..)
         .zip(library.windows(3))

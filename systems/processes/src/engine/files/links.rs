@@ -1,4 +1,4 @@
-//! Handles `readlink`. Links in `/proc` contain real paths, which are replaced with the paths that programs know.
+//! Handles `readlink`. Links in `/proc` contain real paths, which are replaced with the paths that programs see.
 
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
@@ -38,7 +38,7 @@ impl Engine {
         Some(format!("{kind}:[{}]", self.node(call).disk.inodes.virtual_inode(metadata.dev(), metadata.ino())).into())
     }
 
-    /// Returns the path by which the programs of a node know the file at a real path.
+    /// Converts a real path to the path that the node's programs see.
     pub(crate) fn visible_path(&self, node: NodeId, real_path: &Path) -> PathBuf {
         if let Some(directory) = self.proc_path_for_listing(node, real_path) {
             return directory;

@@ -1,7 +1,7 @@
-//! `getdents`: the files of a folder in an order that is the same in every run, which no real filesystem promises.
+//! Emulates `getdents` so that directories are listed in a deterministic order, which no real file system guarantees.
 //!
-//! They come by a hash of their names, as on ext4, and the place in the folder is that hash: nobody misses a file because others come or
-//! go meanwhile.
+//! Entries are ordered by a hash of their names, as on ext4, and that hash is the directory offset. A listing therefore
+//! never skips a file when other files are added or removed between calls.
 
 use std::fs::{self, FileType};
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
@@ -19,7 +19,7 @@ use crate::engine::files::stat::is_pseudo_fs;
 use crate::engine::sys::{CHANNEL_FD, NODE_DIR_FD};
 use crate::engine::vfs::Layer;
 
-/// One file: its place, its inode, its kind and its name.
+/// A directory entry: its offset, inode, type and name.
 type Entry = (u64, u64, u8, Vec<u8>);
 
 impl Engine {
@@ -32,7 +32,7 @@ impl Engine {
         let mut entries = self.directory_entries(call)?;
         entries.retain(|entry| entry.0 > start);
         let (mut bytes, mut last_offset) = (Vec::new(), start);
-        // Names with the same place come together: the next call begins behind them.
+        // Entries with the same offset must be returned together, because the next call starts after that offset.
         for group in entries.chunk_by(|left, right| left.0 == right.0) {
             let records: Vec<u8> =
                 group.iter().flat_map(|entry| encode_dirent(entry, call.number == S::getdents)).collect();
@@ -50,7 +50,7 @@ impl Engine {
         Ok(Action::Return(bytes.len() as i64))
     }
 
-    /// What a program finds in a folder that it has open.
+    /// Returns the sorted entries that the program sees in the directory that it has open.
     fn directory_entries(&mut self, call: &Call) -> Result<Vec<Entry>, Errno> {
         let to_errno = |error: std::io::Error| error.raw_os_error().map_or(Errno::EIO, Errno::from_raw);
         let path = PathBuf::from(format!("/proc/{}/fd/{}", call.tid, call.int_arg(0)));
@@ -91,7 +91,8 @@ impl Engine {
         Ok(entries.into_iter().map(with_visible_inode).collect())
     }
 
-    /// A name in this folder as programs see it; `None` for processes of others, and for what the engine has open in a program.
+    /// Returns an entry's name as programs see it. Returns `None` for `/proc` entries of processes outside the node and
+    /// of the engine's own descriptors.
     fn visible_entry_name(&self, call: &Call, dir: &Path, name: Vec<u8>) -> Option<Vec<u8>> {
         let number = std::str::from_utf8(&name).ok().and_then(|name| name.parse::<i32>().ok());
         let (Ok(proc_subpath), Some(number)) = (dir.strip_prefix("/proc"), number) else { return Some(name) };
@@ -106,7 +107,7 @@ impl Engine {
     }
 }
 
-/// An entry as the call has it: the older one has the kind at the end.
+/// Encodes an entry as a `linux_dirent64`, or as the older `linux_dirent`, which has the type at the end.
 fn encode_dirent((offset, inode, kind, name): &Entry, is_legacy: bool) -> Vec<u8> {
     let length = (20 + name.len()).next_multiple_of(8);
     let mut record = [inode.to_le_bytes(), offset.to_le_bytes()].concat();
@@ -135,8 +136,8 @@ fn dirent_type(kind: FileType) -> u8 {
     }
 }
 
-/// The place of a name, behind those of the folder itself and of its parent. Numbers come last, in their order. 31 bits are a place in a
-/// folder on every filesystem.
+/// Returns the directory offset for a name. Offsets 1 and 2 are reserved for `.` and `..`, and numeric names come last
+/// in numeric order. The result fits in 31 bits, which is a valid offset on every file system.
 fn dir_offset(name: &[u8]) -> u64 {
     const NUMERIC_BASE: u64 = 1 << 30;
     let number = std::str::from_utf8(name)
@@ -146,7 +147,7 @@ fn dir_offset(name: &[u8]) -> u64 {
     number.map_or_else(|| 3 + fnv1a(name) % (NUMERIC_BASE - 3), |number| NUMERIC_BASE + number)
 }
 
-/// FNV-1a.
+/// Computes the 64-bit FNV-1a hash of a name.
 pub(super) fn fnv1a(name: &[u8]) -> u64 {
     name.iter().fold(0xcbf2_9ce4_8422_2325, |hash: u64, &byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
 }

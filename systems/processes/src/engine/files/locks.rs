@@ -1,4 +1,4 @@
-//! Locks by `fcntl`: the kernel keeps them, and the engine says who has one.
+//! File locks. The kernel manages the locks, and the engine translates the holder's PID and schedules retries.
 
 use std::time::Duration;
 
@@ -9,12 +9,12 @@ use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::tasks::ExitAction;
 
-/// Who waits for a lock tries to get it after this time, and ever more seldom, up to the longest one: a server that stands by for one
-/// that has the lock would else hold up the time of all.
+/// The minimum delay before a blocked thread retries a lock. The delay grows up to `MAX_RETRY_DELAY`, so that a standby
+/// server waiting for the lock does not slow down the whole simulation.
 const MIN_RETRY_DELAY: Duration = Duration::from_millis(1);
 const MAX_RETRY_DELAY: Duration = Duration::from_millis(100);
 
-/// Since when a thread has waited for a lock, and when it tries again.
+/// The time at which a thread started waiting for a lock, and the time of its next attempt.
 #[derive(Debug)]
 pub(crate) struct LockWait {
     waiting_since: Duration,
@@ -32,7 +32,7 @@ const LOCK_COMMANDS: [i32; 7] = [
     libc::F_SETLEASE,
 ];
 
-/// Where a `struct flock` has the process that holds the lock.
+/// The offset of `l_pid` in `struct flock`.
 const L_PID_OFFSET: u64 = 24;
 
 impl Engine {
@@ -47,11 +47,11 @@ impl Engine {
         }
     }
 
-    /// When a thread tries again that did not get its lock.
+    /// Returns the time at which a thread that failed to get a lock should retry.
     pub(crate) fn next_lock_attempt(&mut self, call: &Call) -> Duration {
         let now = self.nodes[call.node.0].clock.since_start();
         let waiters = &mut self.node(call).disk.lock_waiters;
-        // Whoever got the lock since, or gave up, begins anew.
+        // A stale entry means that the thread has since acquired the lock or given up, so restart the backoff.
         let current_wait =
             waiters.get(&call.thread).filter(|wait| now.saturating_sub(wait.next_attempt) < MIN_RETRY_DELAY);
         let waiting_since = current_wait.map_or(now, |wait| wait.waiting_since);
@@ -62,7 +62,7 @@ impl Engine {
     }
 }
 
-/// The kernel says which process has the lock, by its real number.
+/// Replaces the host PID in the result of `F_GETLK` with the virtual PID.
 fn translate_lock_owner(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     let (memory, l_pid_address) = (call.memory(), call.args[2] + L_PID_OFFSET);
     if result == 0 {

@@ -1,20 +1,20 @@
-//! Files: a node's programs work in its folder, and see of them what is the same in every run.
+//! File system calls. A node's programs work in the node's directory and see the same file metadata in every run.
 //!
-//! | part | file |
+//! | Topic | Modules |
 //! |---|---|
-//! | opening, and FIFOs | `open`, `fifos` |
-//! | other lengths, times and permissions | `changes` |
-//! | what the kernel copies | `copies` |
-//! | what `stat` tells | `about`, `inodes` |
-//! | what is in a folder | `listing` |
-//! | where links lead | `links` |
-//! | libraries that programs get a changed copy of | `libraries` |
-//! | locks | `locks` |
-//! | devices that may be opened | `devices` |
-//! | descriptors that move to a private copy | `reopen` |
-//! | news of files | `inotify` |
-//! | free space | `space` |
-//! | which files of this machine are read | `sources` |
+//! | Opening files and FIFOs | `open`, `fifos` |
+//! | Changing lengths, timestamps and permissions | `changes` |
+//! | In-kernel copies | `copies` |
+//! | `stat` results | `about`, `inodes` |
+//! | Directory listings | `listing` |
+//! | Symbolic link targets | `links` |
+//! | Patched libraries | `libraries` |
+//! | File locks | `locks` |
+//! | Allowed devices | `devices` |
+//! | Moving descriptors to a private copy | `reopen` |
+//! | File change notifications | `inotify` |
+//! | Free space | `space` |
+//! | Recording the host files that are read | `sources` |
 
 mod changes;
 mod copies;
@@ -60,7 +60,7 @@ impl Engine {
         }
     }
 
-    /// Where the program is, by a name that is the same in every run.
+    /// Emulates `getcwd`, returning a path that is the same in every run.
     fn handle_getcwd(&mut self, call: &Call) -> Result<Action, CallError> {
         let real_path = fs::read_link(format!("/proc/{}/cwd", call.tid)).map_err(|_| Errno::ENOENT)?;
         let visible_cwd = self.visible_path(call.node, &real_path);
@@ -72,7 +72,7 @@ impl Engine {
         Ok(Action::Return(visible_cwd.len() as i64))
     }
 
-    /// Counts what a program writes, and ends the run where it writes without end.
+    /// Counts the bytes that a program writes, and ends the run if the node exceeds its write limit.
     pub(crate) fn count_written(&mut self, call: &Call, bytes: u64) -> Result<(), CallError> {
         Ok(self.count_bytes(call.process, call.node, bytes)?)
     }

@@ -1,4 +1,4 @@
-//! `open`: a file may be made or emptied by it.
+//! Handles the `open` family, which can also create or truncate a file.
 
 use std::fs;
 use std::io;
@@ -94,7 +94,7 @@ impl Engine {
         Ok(Action::KernelThen(call.with_args(|args| args[argument] = path_address), after))
     }
 
-    /// Writes a file that programs find in the place of the machine's, and says its inode.
+    /// Writes a generated file that programs open instead of the host's file, and returns its inode.
     fn write_generated_file(&mut self, call: &Call, path: &Path, content: String) -> io::Result<u64> {
         if let Some(inode) = self.host_files.update_generated(path, &content)? {
             return Ok(inode);
@@ -133,7 +133,7 @@ impl Engine {
         Ok(Action::KernelThen(registers, on_exit))
     }
 
-    /// The file that was opened is a new one, or empty.
+    /// Records that an `open` call has created or truncated a file.
     fn finish_open(&mut self, call: &Call, fd: i64) {
         self.finish_dir_op(call, fd);
         if let Ok(metadata) = fs::metadata(format!("/proc/{}/fd/{fd}", call.tid)) {

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use crate::engine::Engine;
 use crate::engine::vfs::{Layer, ResolvedPath};
 
-/// These files differ from run to run. The linker's cache only tells where libraries are, and the libraries themselves are recorded.
+/// These files differ from run to run. The linker's cache only locates libraries, and the libraries themselves are
+/// recorded.
 const IGNORED_PATHS: [&str; 4] = ["/proc", "/sys", "/dev", "/etc/ld.so.cache"];
 
 impl Engine {

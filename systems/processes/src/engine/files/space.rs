@@ -1,4 +1,4 @@
-//! `statfs`: the free space of the node's disk, which is no real one.
+//! Emulates `statfs` and the mount tables, so that programs see the node's simulated disk.
 
 use std::os::unix::fs::MetadataExt;
 
@@ -8,16 +8,16 @@ use crate::engine::files::stat::is_pseudo_fs;
 use crate::engine::tasks::ExitAction;
 use crate::engine::vfs::NODE_DIR;
 
-/// Every node has a disk of 64 GiB, of which half is in use before its programs write anything.
+/// Every node has a 64 GiB disk. Half of it is in use before any program writes to it.
 const TOTAL_BLOCKS: u64 = 16 << 20;
 const BLOCK_SIZE: u64 = 4096;
 const TOTAL_INODES: u64 = 4 << 20;
 
-/// What `f_type` says of ext4 and of tmpfs.
+/// The `f_type` values of ext4 and tmpfs.
 const EXT4: u64 = 0xef53;
 const TMPFS: u64 = 0x0102_1994;
 
-/// The filesystems of every node, as `/proc/self/mountinfo` has them.
+/// The mounts of every node: device number, mount point, file system type and source.
 const MOUNTS: [(&str, &str, &str, &str); 6] = [
     ("8:2", "/", "ext4", "/dev/sda2"),
     ("8:1", NODE_DIR, "ext4", "/dev/sda1"),
@@ -27,7 +27,7 @@ const MOUNTS: [(&str, &str, &str, &str); 6] = [
     ("0:24", "/dev/shm", "tmpfs", "tmpfs"),
 ];
 
-/// What a file says that lists the filesystems; `None` for any other.
+/// Returns the contents of a mount table such as `/proc/mounts`, or `None` if `path` is not a mount table.
 pub(super) fn mount_table(path: &[u8]) -> Option<String> {
     let lines: Vec<String> = match path {
         b"/proc/self/mountinfo" => {
@@ -53,14 +53,14 @@ impl Engine {
         Ok(Action::KernelThen(registers, ExitAction::Callback(rewrite_statfs)))
     }
 
-    /// The blocks that files of the node take.
+    /// Returns the number of blocks that the node's files occupy.
     fn blocks_used(&mut self, call: &Call) -> Result<u64, CallError> {
         let node = self.node(call);
         Ok(node.list_files()?.iter().map(|(_, metadata)| metadata.len().div_ceil(BLOCK_SIZE)).sum())
     }
 }
 
-/// The kernel found the filesystem.
+/// Replaces the result of a successful `statfs` with values for the simulated disk.
 fn rewrite_statfs(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if result != 0 {
         return Ok(result);
@@ -68,12 +68,12 @@ fn rewrite_statfs(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, 
     let path = engine.real_path_of(call)?;
     let Ok(metadata) = path.metadata() else { return Ok(result) };
     let real_path = path.canonicalize().unwrap_or_default();
-    // What the kernel makes up has no space at all.
+    // Pseudo file systems have no capacity to report.
     if is_pseudo_fs(metadata.dev()) {
         return Ok(result);
     }
     let (fs_type, blocks, free) = if engine.node(call).is_in_memory(&real_path) {
-        // half of the machine's memory
+        // A tmpfs is half the size of the node's memory.
         (TMPFS, 1 << 20, 1 << 20)
     } else {
         let used = engine.blocks_used(call)?;

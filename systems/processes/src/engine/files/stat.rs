@@ -1,4 +1,5 @@
-//! `stat` and its relatives: numbers, times and sizes that are the same in every run, whatever the real disk is.
+//! Handles the `stat` family. Inode numbers, timestamps and sizes are rewritten so that they do not depend on the run
+//! or the host's disk.
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -23,7 +24,7 @@ use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::sys::{CHANNEL_FD, NODE_DIR_FD};
 use crate::engine::tasks::ExitAction;
 
-/// Where a structure has its parts, and how many bytes each takes.
+/// The byte offsets of the fields in `struct stat` or `struct statx`. A pair holds an offset and a width.
 struct Layout {
     size_bytes: usize,
     inode: usize,
@@ -69,27 +70,27 @@ const STATX: Layout = Layout {
     created: Some(80),
 };
 
-/// Where `statx` has the device and the number of the mount.
+/// The offsets of the device number and the mount ID in `struct statx`.
 const STATX_DEVICE: usize = 136;
 const STATX_MOUNT: usize = 144;
 
-/// What programs take for the node's disk, and for the one that the system is on: partitions of the first disk.
+/// The device numbers that programs see for the node's disk and the system disk. Both are partitions of the first disk.
 const NODE_DISK: u64 = 0x801;
 const SYSTEM_DISK: u64 = 0x802;
 
 /// The inode of `/proc`.
 const PROC_ROOT_INODE: u64 = 1;
 
-/// A folder has this size, however many files are in it, and a file takes whole blocks of it.
+/// The block size that programs see. Every directory has this size, and files occupy whole blocks.
 const BLOCK_SIZE: u64 = 4096;
 
-/// The numbers of filesystems that are no disk, by those that they really have.
+/// Maps the real device number of each pseudo file system to the number that programs see.
 static PSEUDO_FS_DEVICES: LazyLock<BTreeMap<u64, u64>> = LazyLock::new(|| {
     let mounts = (20..).zip(["/proc", "/sys", "/dev", "/dev/pts"]);
     mounts.filter_map(|(virtual_device, dir)| Some((fs::metadata(dir).ok()?.dev(), virtual_device))).collect()
 });
 
-/// Whether a filesystem is no disk, but made up by the kernel.
+/// Returns whether a device belongs to a pseudo file system, such as `/proc`.
 pub(super) fn is_pseudo_fs(device: u64) -> bool {
     PSEUDO_FS_DEVICES.contains_key(&device)
 }
@@ -112,7 +113,7 @@ impl Engine {
         Ok(Action::KernelThen(registers, ExitAction::Stat { address: statbuf }))
     }
 
-    /// `fstat`: the engine asks in the program's place, which then stops only once.
+    /// Emulates `fstat`. The engine makes the call itself, so that the program stops only once.
     fn emulate_fstat(&mut self, call: &Call, statbuf: u64) -> Result<Action, CallError> {
         let fd = call.int_arg(0);
         if (NODE_DIR_FD..=CHANNEL_FD).contains(&fd) {
@@ -131,7 +132,7 @@ impl Engine {
         Ok(Action::Return(0))
     }
 
-    /// The kernel described a file.
+    /// Rewrites the result of a `stat` call that the kernel executed.
     pub(crate) fn after_stat(&mut self, call: &Call, statbuf: u64, result: i64) -> Result<i64, CallError> {
         if result == 0 {
             let layout = if call.number == S::statx { &STATX } else { &STAT };
@@ -142,13 +143,13 @@ impl Engine {
         Ok(result)
     }
 
-    /// What the node's wall clock shows, without the time that a program takes to read it.
+    /// Returns the node's wall-clock time without charging for a clock read.
     pub(crate) fn wall_time(&self, call: &Call) -> Duration {
         const FAR_FUTURE: Duration = Duration::from_secs(u32::MAX as u64);
         FAR_FUTURE.saturating_sub(self.nodes[call.node.0].clock.time_until(libc::CLOCK_REALTIME, FAR_FUTURE))
     }
 
-    /// Replaces what is different in another run.
+    /// Replaces the fields of a `stat` result that would vary between runs.
     fn virtualize_stat(&mut self, call: &Call, layout: &Layout, bytes: &mut [u8]) {
         for (owner_offset, host_id) in
             layout.owners.into_iter().zip([Uid::effective().as_raw(), Gid::effective().as_raw()])
@@ -160,7 +161,7 @@ impl Engine {
         let (device, inode) = (layout.device(bytes), read_field(bytes, (layout.inode, 8)));
         if let Some(&virtual_device) = PSEUDO_FS_DEVICES.get(&device) {
             if inode == PROC_ROOT_INODE {
-                // It has one for each process of the real machine.
+                // The link count of `/proc` depends on the number of processes on the host.
                 write_field(bytes, layout.links, 2);
             }
             write_field(bytes, (layout.inode, 8), self.pseudo_file_inode(call));
@@ -180,7 +181,7 @@ impl Engine {
             layout.put_device(bytes, SYSTEM_DISK);
             return layout.put_times(bytes, (self.time.host_start(), self.time.date()), times);
         }
-        // What was there before the run has the same inode in the next one.
+        // A file that existed before the run has the same inode in every run.
         if is_before(time_at(bytes, layout.changed), self.time.host_start())
             && (times.is_none() || !self.is_cluster_device(device))
         {
@@ -192,7 +193,7 @@ impl Engine {
         write_field(bytes, layout.links, links);
         write_field(bytes, (layout.inode, 8), disk.inodes.virtual_inode(device, inode));
         let virtual_device = match kind {
-            // A pipe or a socket without a name is on no disk.
+            // Anonymous pipes and sockets are not on a disk.
             libc::S_IFIFO | libc::S_IFSOCK if times.is_none() => 12,
             0 => 13,
             _ => NODE_DISK,
@@ -201,12 +202,14 @@ impl Engine {
         layout.put_times(bytes, (self.time.host_start(), self.time.date()), times);
     }
 
-    /// Whether the cluster's folder is on this device: on another the same inode is another file.
+    /// Returns whether the cluster's directory is on this device. The same inode number on another device is a
+    /// different file.
     fn is_cluster_device(&self, device: u64) -> bool {
         fs::metadata(&self.dir).is_ok_and(|file_stat| file_stat.dev() == device)
     }
 
-    /// The number of a file that the kernel makes up: it gives another one each time that it does.
+    /// Derives a stable inode number from the path of a pseudo file. The kernel assigns a new number each time it
+    /// generates the file.
     fn pseudo_file_inode(&self, call: &Call) -> u64 {
         let (dir, path_index) = match call.number {
             S::stat | S::lstat => (libc::AT_FDCWD, 0),
@@ -250,14 +253,14 @@ impl Layout {
         }
     }
 
-    /// Files and folders take as much of every disk.
+    /// Writes a size and block count that do not depend on the host's file system.
     fn put_size(&self, bytes: &mut [u8], kind: u32) {
         let size = match kind {
             libc::S_IFREG => read_field(bytes, (self.size, 8)),
             libc::S_IFDIR => BLOCK_SIZE,
             _ => return,
         };
-        // A file with holes takes less than its length.
+        // A sparse file occupies less space than its length.
         let host_blocks = read_field(bytes, (self.blocks, 8));
         let blocks = if kind == libc::S_IFREG && host_blocks * 512 < size {
             host_blocks
@@ -269,7 +272,8 @@ impl Layout {
         write_field(bytes, self.block_size, BLOCK_SIZE);
     }
 
-    /// What was changed since the run began, really and by its date, has the node's time, and whoever reads a file does not change it.
+    /// Replaces each timestamp set after the real start of the run (`host_start`) with the node's time, or with `date`
+    /// if that is unknown. Reading a file does not change its access time.
     fn put_times(&self, bytes: &mut [u8], (host_start, date): (Duration, Duration), tracked: Option<Times>) {
         let visible_time = |bytes: &[u8], offset, tracked: Option<Duration>| match time_at(bytes, offset) {
             host_time if is_before(host_time, host_start) => host_time,
@@ -291,19 +295,19 @@ impl Layout {
     }
 }
 
-/// The seconds and nanoseconds at this place.
+/// Reads the seconds and nanoseconds of the timestamp at the given offset.
 fn time_at(bytes: &[u8], offset: usize) -> (u64, u64) {
     (read_field(bytes, (offset, 8)), read_field(bytes, (offset + 8, 4)))
 }
 
-/// Whether a real time was before the run began. The clock by which the kernel dates files is up to a tick late.
+/// Returns whether a host timestamp predates the run. The kernel's clock for file timestamps can lag by up to one tick.
 fn is_before((seconds, nanoseconds): (u64, u64), host_start: Duration) -> bool {
     const TICK: Duration = Duration::from_millis(10);
     let host_start = host_start.saturating_sub(TICK);
     (seconds as i64, nanoseconds) < (host_start.as_secs() as i64, u64::from(host_start.subsec_nanos()))
 }
 
-/// A number at this place, of so many bytes.
+/// Reads a little-endian integer with the given offset and width in bytes.
 fn read_field(bytes: &[u8], (offset, width): (usize, usize)) -> u64 {
     let mut value = [0; 8];
     value[..width].copy_from_slice(&bytes[offset..offset + width]);
@@ -314,7 +318,7 @@ fn write_field(bytes: &mut [u8], (offset, width): (usize, usize), value: u64) {
     bytes[offset..offset + width].copy_from_slice(&value.to_le_bytes()[..width]);
 }
 
-/// The structure as the kernel writes it.
+/// Serializes a `struct stat` in the kernel's layout.
 fn serialize_stat(file_stat: &FileStat) -> Vec<u8> {
     let mut bytes = vec![0; STAT.size_bytes];
     for (offset, value) in [

@@ -1,4 +1,4 @@
-//! System V semaphores, message queues and shared memory, which outlive the processes that use them: sysvipc(7).
+//! System V semaphores, message queues and shared memory, which outlive the processes that use them. See sysvipc(7).
 
 mod queues;
 mod segments;
@@ -17,13 +17,13 @@ use crate::engine::ipc::segments::Segment;
 use crate::engine::ipc::semaphores::SemaphoreSet;
 use crate::engine::tasks::ThreadId;
 
-/// What a node has of them until it loses its power.
+/// A node's System V IPC objects. They last until the node loses power.
 #[derive(Debug, Default)]
 pub(crate) struct Ipc {
     semaphore_sets: Table<SemaphoreSet>,
     queues: Table<Queue>,
     segments: Table<Segment>,
-    /// Threads that wait: one whose set or queue is removed learns it.
+    /// The ID of the object that each blocked thread waits on. If that object is removed, the thread gets `EIDRM`.
     waiters: BTreeMap<ThreadId, i32>,
 }
 
@@ -52,7 +52,8 @@ impl<T> Table<T> {
         key != libc::IPC_PRIVATE && self.objects.values().any(|object| object.key == key)
     }
 
-    /// `semget`, `msgget`, `shmget`: the number of what has this key, or of a new one.
+    /// Implements `semget`, `msgget` and `shmget`. Returns the ID of the object with this key, creating the object if
+    /// needed.
     fn get_or_create(
         &mut self,
         key: i32,
@@ -80,13 +81,13 @@ impl<T> Table<T> {
 }
 
 impl<T> Object<T> {
-    /// The `ipc_perm` with which both descriptions begin.
+    /// Returns the `ipc_perm` structure that every `IPC_STAT` result begins with.
     fn permissions(&self) -> [u64; 6] {
         let (key, user) = (u64::from(self.key as u32), u64::from(VIRTUAL_UID));
         [key | user << 32, user | user << 32, user | u64::from(self.mode) << 32, 0, 0, 0]
     }
 
-    /// `IPC_SET`: the permissions, which nobody but the user has to ask.
+    /// Implements `IPC_SET`. Only the mode is updated, because there is only one user.
     fn set_permissions(&mut self, call: &Call, address: u64, wall_time: Duration) -> Result<(), Errno> {
         self.mode = call.memory().read_u32(address + 20)? & 0o777;
         self.ctime = wall_time;

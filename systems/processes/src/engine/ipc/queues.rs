@@ -1,4 +1,4 @@
-//! Message queues: msgop(2).
+//! System V message queues. See msgop(2).
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::tasks::{ThreadId, Wait};
 
-/// The longest message, and what a queue holds unless somebody says otherwise.
+/// The maximum size of a message. The next constant is the default capacity of a queue.
 const MAX_MESSAGE_BYTES: u64 = 8192;
 const DEFAULT_CAPACITY_BYTES: u64 = 16384;
 
@@ -32,7 +32,7 @@ impl Queue {
         self.used_bytes() + bytes <= self.capacity_bytes && self.messages.len() as u64 <= self.capacity_bytes
     }
 
-    /// The place of the message that a receiver of this kind gets.
+    /// Returns the index of the message that `msgrcv` receives for this message type and these flags.
     fn find_message(&self, msgtyp: i64, flags: i32) -> Option<usize> {
         let types = || self.messages.iter().map(|(msgtyp, _)| *msgtyp);
         match msgtyp {
@@ -143,7 +143,8 @@ impl Engine {
     }
 }
 
-/// Whether there is room for what a thread sends, or a message that it wants, or its queue is gone.
+/// Returns whether a blocked thread can continue: its message fits, a matching message has arrived, or its queue was
+/// removed.
 fn can_resume(engine: &Engine, id: ThreadId) -> bool {
     let thread = &engine.tasks.threads[&id];
     let ipc = &engine.nodes[thread.node.0].ipc;

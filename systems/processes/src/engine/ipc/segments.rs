@@ -1,4 +1,5 @@
-//! Shared memory: shmop(2). The kernel has the segments. Keys and numbers are the node's own, so that clusters on one machine never meet.
+//! System V shared memory. See shmop(2). The kernel stores the segments, but keys and IDs are private to the node, so
+//! that clusters on one host never collide.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -13,20 +14,20 @@ use crate::engine::processor;
 use crate::engine::sys;
 use crate::engine::tasks::ExitAction;
 
-/// In the mode of a segment that goes when nobody uses it any more.
+/// The mode bit (`SHM_DEST`) of a segment that is destroyed after its last detach.
 const SHM_DEST: u32 = 0o1000;
 
 #[derive(Debug)]
 pub(super) struct Segment {
-    /// The kernel's number for it.
+    /// The segment's ID in the host kernel.
     host_id: i32,
     size_bytes: u64,
     creator_pid: i32,
     attach_time: Duration,
     detach_time: Duration,
-    /// The process that attached or detached it last.
+    /// The PID of the last process to attach or detach the segment.
     last_pid: i32,
-    /// Where processes had it at some time.
+    /// Every address at which the segment has been attached.
     attach_addresses: BTreeSet<u64>,
 }
 
@@ -100,7 +101,7 @@ fn with_arguments(call: &Call, arguments: [u64; 6]) -> processor::Registers {
     processor::replace_syscall(&call.entry, call.number.id() as u64, arguments)
 }
 
-/// The kernel has made a segment: its number is the next of the node.
+/// Registers a segment that the kernel has created, and returns its node-local ID.
 fn finish_shmget(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if result < 0 {
         return Ok(result);
@@ -132,7 +133,8 @@ fn finish_shmat(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Ca
     Ok(result)
 }
 
-/// A child has the segments of its parent at the same places, without having attached them.
+/// Records a detach. The segment is found by address, because a child inherits its parent's segments without attaching
+/// them.
 #[expect(clippy::unnecessary_wraps, reason = "every result handler returns a Result")]
 fn finish_shmdt(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     let (wall_time, last_pid) = (engine.wall_time(call), engine.process(call).virtual_pid);

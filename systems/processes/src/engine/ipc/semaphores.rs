@@ -1,4 +1,4 @@
-//! Semaphores in sets: semop(2).
+//! System V semaphore sets. See semop(2).
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::tasks::{ProcessId, ThreadId, Wait};
 
-/// The largest value, and what a set and a call have at most.
+/// The maximum value of a semaphore. The next two constants limit the semaphores per set and the operations per call.
 const MAX_VALUE: i32 = 32767;
 const MAX_SEMAPHORES_PER_SET: u64 = 32000;
 const MAX_OPS_PER_CALL: u64 = 500;
@@ -32,13 +32,13 @@ pub(super) struct SemaphoreSet {
 #[derive(Clone, Debug, Default)]
 struct Semaphore {
     value: i32,
-    /// The process that changed it last.
+    /// The PID of the last process to change the semaphore.
     last_pid: i32,
-    /// What is given back when a process ends (`SEM_UNDO`).
+    /// The adjustments to apply when each process exits (`SEM_UNDO`).
     undo: Vec<(ProcessId, i32)>,
 }
 
-/// A step of `semop`.
+/// One operation of a `semop` call (`struct sembuf`).
 #[derive(Clone, Copy, Debug)]
 struct SemOp {
     sem_num: usize,
@@ -47,7 +47,8 @@ struct SemOp {
 }
 
 impl SemaphoreSet {
-    /// The values after all steps, or the first that has to wait.
+    /// Returns the values after applying all operations, or the first operation that would block. The set is not
+    /// modified.
     fn try_apply(&self, ops: &[SemOp]) -> Result<Result<Vec<i32>, SemOp>, Errno> {
         let mut values: Vec<i32> = self.semaphores.iter().map(|semaphore| semaphore.value).collect();
         for op in ops {
@@ -90,7 +91,7 @@ impl Engine {
         }
     }
 
-    /// Gives back what processes that have ended took.
+    /// Applies the `SEM_UNDO` adjustments of processes that have exited.
     fn undo_semaphores(&mut self, call: &Call) {
         let processes = &self.tasks.processes;
         for set in self.nodes[call.node.0].ipc.semaphore_sets.objects.values_mut() {
@@ -193,7 +194,7 @@ impl Engine {
                     return Err(Errno::ERANGE.into());
                 }
                 for (semnum, value) in values {
-                    // What was to be undone is so now.
+                    // Setting a value clears its pending undo adjustments.
                     object.inner.semaphores[semnum] = Semaphore { value, last_pid: pid, undo: Vec::new() };
                 }
                 object.ctime = wall_time;
@@ -205,7 +206,8 @@ impl Engine {
         Ok(Action::Return(i64::from(result)))
     }
 
-    /// How many threads wait until a semaphore grows, or until it is zero.
+    /// Returns the number of threads that are waiting for a semaphore to increase, or to reach zero if `for_zero` is
+    /// set.
     fn count_semaphore_waiters(
         &mut self,
         call: &Call,
@@ -223,7 +225,7 @@ impl Engine {
         Ok(Action::Return(count as i64))
     }
 
-    /// The step for which a thread waits; `None` if it need not.
+    /// Returns the operation that blocks a thread, or `None` if the thread can continue.
     fn blocking_semaphore_op(&self, thread: ThreadId, set: &SemaphoreSet) -> Option<SemOp> {
         let thread = self.tasks.threads.get(&thread)?;
         let (_, args) = crate::engine::processor::decode_syscall(&thread.entry_registers);
@@ -232,7 +234,8 @@ impl Engine {
     }
 }
 
-/// Whether a thread that waits has something to do: all its steps can be made, or its set is gone, or a process has ended that gives back.
+/// Returns whether a blocked thread should retry: all its operations can complete, its set was removed, or an exited
+/// process has undo adjustments.
 fn can_resume(engine: &Engine, id: ThreadId) -> bool {
     let ipc = &engine.nodes[engine.tasks.threads[&id].node.0].ipc;
     let Some(set) = ipc.waiters.get(&id).and_then(|set| ipc.semaphore_sets.objects.get(set)) else { return true };

@@ -1,4 +1,4 @@
-//! Calls about files and descriptors.
+//! Routing tables for system calls on files and file descriptors.
 
 use syscalls::Sysno::{self as S, *};
 

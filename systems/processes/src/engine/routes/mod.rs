@@ -1,4 +1,5 @@
-//! The table of all system calls: who answers each, by families. Those that are in no list end the run with their name.
+//! The system call routing table, grouped by family. A call that is in no list ends the run with an error that names
+//! the call.
 #![allow(
     clippy::enum_glob_use,
     reason = "the tables have two hundred of them; no expectation, since clippy does not mind in tests"
@@ -13,16 +14,17 @@ use syscalls::Sysno as S;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 
-/// What answers a call in the kernel's place, or says that the kernel does it.
+/// A function that emulates a system call or decides to pass it to the kernel.
 pub(crate) type Handler = fn(&mut Engine, &Call) -> Result<Action, CallError>;
 
-/// What the kernel does alone: it never waits, and two runs get the same answer. No program stops for these.
+/// The system calls that go directly to the kernel without stopping the program. These calls never block and are
+/// deterministic.
 pub(crate) const KERNEL: [&[S]; 3] = [processes::KERNEL, files::KERNEL, sockets::KERNEL];
 
-/// What the engine answers or follows.
+/// The system calls that the engine emulates or observes, with their handlers.
 pub(crate) const ROUTES: [&[(Handler, &[S])]; 3] = [processes::ROUTES, files::ROUTES, sockets::ROUTES];
 
-/// The table by the numbers of the calls.
+/// Builds a table of handlers indexed by system call number.
 pub(crate) fn build_handler_table() -> Vec<Option<Handler>> {
     let mut table = vec![None; 512];
     for &(handler, calls) in ROUTES.into_iter().flatten() {

@@ -1,4 +1,4 @@
-//! Calls of processes and threads: memory, time, signals, numbers.
+//! Routing tables for system calls that concern processes and threads: memory, time, signals and IDs.
 
 use syscalls::Sysno::{self as S, *};
 
@@ -12,7 +12,7 @@ pub(super) const KERNEL: &[S] = &[
     // memory
     brk, munmap, mprotect, mremap, madvise, mincore, mlock, mlock2, munlock, mlockall, munlockall, membarrier, memfd_create,
     pkey_alloc, pkey_free, pkey_mprotect, set_mempolicy, mbind, get_mempolicy, process_madvise,
-    // the program itself
+    // Process and thread state
     arch_prctl, set_robust_list, get_robust_list, rt_sigprocmask, rt_sigreturn, rt_sigpending,
     sigaltstack, restart_syscall, getrlimit, setrlimit, umask, personality,
     sched_get_priority_max, sched_get_priority_min,

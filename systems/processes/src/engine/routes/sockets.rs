@@ -1,4 +1,4 @@
-//! Calls about sockets, and waits for descriptors.
+//! Routing tables for socket calls and for calls that poll file descriptors.
 
 use syscalls::Sysno::{self as S, *};
 

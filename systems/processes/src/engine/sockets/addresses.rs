@@ -1,4 +1,5 @@
-//! Addresses as programs write and read them. The engine knows one that IPv6 maps an IPv4 address to by the latter (RFC 4291, 2.5.5.2).
+//! Reads and writes `sockaddr` structures in a program's memory. The engine treats an IPv4-mapped IPv6 address as the
+//! IPv4 address (RFC 4291, 2.5.5.2).
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
@@ -7,7 +8,7 @@ use nix::libc;
 
 use crate::engine::memory::Memory;
 
-/// The kind of addresses that a socket has.
+/// The address family of a socket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Family {
     V4,
@@ -22,7 +23,7 @@ impl Family {
         }
     }
 
-    /// Any address, and no port.
+    /// Returns the wildcard address with port 0.
     pub(crate) fn unspecified(self) -> SocketAddr {
         let wildcard: IpAddr = match self {
             Family::V4 => Ipv4Addr::UNSPECIFIED.into(),
@@ -31,7 +32,7 @@ impl Family {
         SocketAddr::new(wildcard, 0)
     }
 
-    /// The `sockaddr` of a socket of this family.
+    /// Encodes an address as a `sockaddr` of this family.
     pub(crate) fn encode_sockaddr(self, address: SocketAddr) -> Vec<u8> {
         let mut bytes = (self.as_raw() as u16).to_le_bytes().to_vec();
         bytes.extend(address.port().to_be_bytes());
@@ -50,7 +51,8 @@ impl Family {
     }
 }
 
-/// The address that a program names; `None` where it names none, by which a socket forgets its peer.
+/// Reads a `sockaddr` from a program's memory. Returns `None` for `AF_UNSPEC`, which disconnects a socket from its
+/// peer.
 pub(crate) fn read_address(
     memory: Memory,
     address: u64,
@@ -79,7 +81,7 @@ pub(crate) fn read_address(
     }
 }
 
-/// Writes as much of a `sockaddr` as there is room for, and its whole length at `addrlen_ptr`.
+/// Writes up to `capacity` bytes of a `sockaddr` to `address`, and stores its full length at `addrlen_ptr`.
 pub(crate) fn write_address(
     memory: Memory,
     address: u64,

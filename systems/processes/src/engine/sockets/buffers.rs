@@ -1,4 +1,5 @@
-//! Where a program has what it sends, and wants what it receives: one buffer, several, or those of a `msghdr`.
+//! Locates the buffers of a send or receive call in the program's memory. A call passes a single buffer, an `iovec`
+//! array or a `msghdr`.
 
 use std::net::SocketAddr;
 
@@ -13,21 +14,22 @@ use crate::engine::sockets::control::encode_received;
 use crate::engine::sockets::inbox::Message;
 use crate::engine::sockets::options::Options;
 
-/// The buffers of one message, and where its peer's address is.
+/// The locations of a message's data buffers and peer address in the program's memory.
 #[derive(Debug)]
 pub(crate) struct MessageBuffers {
-    /// Where each starts, and how long it is.
+    /// The address and length of each buffer.
     iovecs: Vec<(u64, usize)>,
+    /// The pointer to the peer address (`msg_name`), or 0 if there is none.
     name: u64,
     name_length: u32,
-    /// Where the length of the name goes.
+    /// The pointer through which the length of the peer address is returned, or 0 if there is none.
     name_length_ptr: u64,
-    /// The `msghdr`, if there is one.
+    /// The address of the `msghdr`, if the call has one.
     header: Option<u64>,
     pub(crate) has_control: bool,
 }
 
-/// The layout of a `msghdr` and of a `mmsghdr`, which has the length after it.
+/// The sizes and field offsets of `msghdr` and `mmsghdr`. An `mmsghdr` is a `msghdr` followed by `msg_len`.
 pub(crate) struct MsgHdr;
 
 impl MsgHdr {
@@ -39,7 +41,7 @@ impl MsgHdr {
     const FLAGS_OFFSET: u64 = 48;
 }
 
-/// Linux takes no more buffers at once.
+/// The maximum number of buffers that Linux accepts in one call (`IOV_MAX`).
 const MAX_IOVECS: u64 = 1024;
 
 /// The default of `net.core.optmem_max`.
@@ -68,7 +70,7 @@ impl MessageBuffers {
         MessageBuffers { iovecs, name: 0, name_length: 0, name_length_ptr: 0, header: None, has_control: false }
     }
 
-    /// Those of the `msghdr` at this address.
+    /// Reads the buffer locations from the `msghdr` at address `header`.
     pub(crate) fn from_msghdr(memory: Memory, header: u64) -> Result<MessageBuffers, Errno> {
         let iovecs = read_iovecs(
             memory,
@@ -84,7 +86,8 @@ impl MessageBuffers {
         self.iovecs.iter().map(|&(_, length)| length).sum()
     }
 
-    /// Where the bytes from `offset` on are, as many as `max_bytes`.
+    /// Returns the address and length of each segment in the range that starts at offset `offset` and is at most
+    /// `max_bytes` bytes long.
     fn segments(&self, offset: usize, max_bytes: usize) -> impl Iterator<Item = (u64, usize)> {
         let (mut offset, mut remaining) = (offset, max_bytes);
         self.iovecs.iter().map_while(move |&(start, length)| {
@@ -114,7 +117,7 @@ impl MessageBuffers {
         Ok(())
     }
 
-    /// To whom the program sends, if it says.
+    /// Returns the destination address, if the program specified one.
     pub(crate) fn peer(&self, memory: Memory, family: Family) -> Result<Option<SocketAddr>, Errno> {
         if self.name == 0 || self.name_length == 0 {
             return Ok(None);
@@ -133,12 +136,13 @@ impl MessageBuffers {
         }
     }
 
-    /// A connection does not say who sent what it has.
+    /// Sets the returned address length to zero, because a receive on a connection does not report a source address.
     pub(crate) fn clear_source_address(&self, memory: Memory) -> Result<(), Errno> {
         if self.name_length_ptr == 0 { Ok(()) } else { memory.write(self.name_length_ptr, &[0; 4]) }
     }
 
-    /// Says from whom the message is, whether it was cut off, and where it arrived if the program wants to know.
+    /// Writes the source address of a received message. For a `msghdr`, also writes the truncation flags and the
+    /// control messages that the program enabled.
     pub(crate) fn write_metadata(&self, memory: Memory, message: &Message, options: &Options) -> Result<(), Errno> {
         write_address(memory, self.name, self.name_length_ptr, self.name_length, &message.from)?;
         let Some(header) = self.header else { return Ok(()) };

@@ -1,4 +1,4 @@
-//! `connect`: how a program opens a connection, learns what became of it, and tries again on the same socket.
+//! Emulates `connect`: opening a connection, reporting the result, and retrying on the same socket.
 
 use std::fs;
 use std::net::SocketAddr;
@@ -16,7 +16,7 @@ use crate::engine::sockets::ports::Role;
 use crate::engine::tasks::Wait;
 use crate::event::{End, Event};
 
-/// A descriptor that an epoll watches, as `/proc` shows it.
+/// A descriptor's registration in an epoll instance, as shown in `/proc`.
 #[derive(Debug)]
 struct EpollRegistration {
     epoll: i32,
@@ -68,7 +68,8 @@ impl Engine {
         Ok(Action::Wait(Wait::Connection(end), deadline))
     }
 
-    /// The socket has tried to connect before. The first call after the end of that tells how it ended, as Linux does.
+    /// Handles `connect` on a socket that has already tried to connect. As on Linux, the first call after an attempt
+    /// completes returns the result of that attempt.
     fn connect_again(&mut self, call: &Call, end: End, to: Option<SocketAddr>) -> Result<Action, CallError> {
         let nonblocking = self.descriptor(call, call.int_arg(0))?.nonblocking;
         let connection = self.sockets.ends.get_mut(&end).ok_or(Errno::EISCONN)?;
@@ -92,7 +93,8 @@ impl Engine {
         }
     }
 
-    /// The kernel connects a unix socket only once: another one takes the place of the program's, and says which it is.
+    /// Replaces the program's socket with a new one and returns the new inode. This is needed because the kernel
+    /// connects a Unix socket only once.
     fn replace_socket(&mut self, call: &Call, end: End) -> Result<u64, CallError> {
         let fd = call.int_arg(0);
         let old_inode = self.descriptor(call, fd)?.inode;
@@ -122,7 +124,7 @@ impl Engine {
         Ok(inode)
     }
 
-    /// What a call answers that the thread makes first.
+    /// Runs an extra system call in the calling thread and returns its result. A negative result becomes an error.
     fn inject_checked_syscall(
         &mut self,
         call: &Call,
@@ -134,7 +136,7 @@ impl Engine {
     }
 }
 
-/// Which epolls of the process watch a descriptor, and what for.
+/// Returns the registrations of a descriptor in all epoll instances of the calling process.
 fn epoll_registrations(call: &Call, fd: i32) -> Vec<EpollRegistration> {
     let fd_entries = fs::read_dir(format!("/proc/{}/fd", call.tid)).into_iter().flatten().flatten();
     let is_epoll = |entry: &fs::DirEntry| {

@@ -11,7 +11,7 @@ use crate::engine::sockets::options::Options;
 /// The size of a `cmsghdr`.
 const HEADER_BYTES: usize = 16;
 
-/// The fields of an IP header that a receiver can ask for.
+/// The IP header fields that a receiver can request.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct IpHeader {
     hop_limit: u8,
@@ -24,11 +24,11 @@ impl Default for IpHeader {
     }
 }
 
-/// How one call sends its datagrams.
+/// The settings for the datagrams of one send call.
 #[derive(Debug)]
 pub(super) struct SendSettings {
     pub(super) header: IpHeader,
-    /// The data is split into datagrams of this size, unless it is 0.
+    /// The size of the datagrams that the data is split into, or 0 to send a single datagram.
     pub(super) segment_bytes: usize,
 }
 
@@ -72,8 +72,8 @@ fn parse_field(data: &[u8]) -> Result<i32, Errno> {
     data.try_into().map(i32::from_le_bytes).ok().filter(|value| (-1..=255).contains(value)).ok_or(Errno::EINVAL)
 }
 
-/// Encodes the control messages that a socket's options ask for, in at most `capacity` bytes. Also returns whether they
-/// were truncated.
+/// Encodes the control messages that a socket's options enable, in at most `capacity` bytes. Also returns whether the
+/// messages were truncated.
 pub(super) fn encode_received(options: &Options, message: &Message, capacity: usize) -> (Vec<u8>, bool) {
     let (mut encoded, mut truncated) = (Vec::new(), false);
     for (level, kind, data) in requested_control_messages(options, message) {

@@ -1,6 +1,7 @@
-//! Messages with borders that wait for a program: datagrams, and answers of netlink.
+//! The receive queue for message-oriented sockets, which holds datagrams and netlink responses.
 //!
-//! The program's socket is one of the kernel's that has a byte for each of them, so that `poll` and epoll stay the kernel's.
+//! The program's socket is a real kernel socket that holds one placeholder byte per queued message, so the kernel still
+//! handles `poll` and epoll.
 
 use std::collections::VecDeque;
 use std::io::{ErrorKind, Write};
@@ -13,10 +14,11 @@ use nix::sys::socket::{MsgFlags, recv};
 
 use crate::engine::sockets::control::IpHeader;
 
-/// What Linux lets wait, with what it adds to each for itself.
+/// The size of Linux's receive buffer, followed by the overhead that Linux charges for each message.
 const RECEIVE_BUFFER_BYTES: usize = 212_992;
 const MESSAGE_OVERHEAD_BYTES: usize = 768;
 
+/// The queued messages and the pending error of one socket.
 #[derive(Debug)]
 pub(crate) struct Inbox {
     messages: VecDeque<Message>,
@@ -29,7 +31,7 @@ pub(crate) struct Inbox {
 pub(crate) struct Message {
     /// The `sockaddr` of the sender.
     pub(crate) from: Vec<u8>,
-    /// Where it arrived.
+    /// The destination address of the message. This is `None` for netlink responses.
     pub(crate) to: Option<SocketAddr>,
     pub(crate) header: IpHeader,
     pub(crate) bytes: Vec<u8>,
@@ -40,7 +42,7 @@ impl Inbox {
         Inbox { messages: VecDeque::new(), error: None, engine_socket }
     }
 
-    /// Adds a message, or loses it where too much waits. Says whether the program still has its socket.
+    /// Queues a message, or drops it if the buffer is full. Returns `false` if the program has closed its socket.
     pub(crate) fn push(&mut self, message: Message) -> bool {
         let size = |message: &Message| message.bytes.len() + MESSAGE_OVERHEAD_BYTES;
         if self.messages.iter().map(size).sum::<usize>() + size(&message) > RECEIVE_BUFFER_BYTES {
@@ -53,7 +55,7 @@ impl Inbox {
         true
     }
 
-    /// What was sent did not arrive, which the next call tells.
+    /// Records that a sent message did not arrive. The next call on the socket returns the error.
     pub(crate) fn set_error(&mut self, error: Errno) {
         if self.error.is_some() || self.engine_socket.write(&[0]).is_ok() {
             self.error = Some(error);
@@ -64,19 +66,19 @@ impl Inbox {
         self.error.is_some()
     }
 
-    /// The message that came first.
+    /// Returns the oldest message without removing it.
     pub(crate) fn peek(&self) -> Option<&Message> {
         self.messages.front()
     }
 
-    /// Takes it out; `program_socket` is a copy of the program's socket.
+    /// Removes and returns the oldest message. `program_socket` is a duplicate of the program's socket.
     pub(crate) fn pop(&mut self, program_socket: &OwnedFd) -> Option<Message> {
         let message = self.messages.pop_front()?;
         consume_placeholder_byte(program_socket);
         Some(message)
     }
 
-    /// The error, if the program was not notified yet.
+    /// Removes and returns the pending error, if there is one.
     pub(crate) fn take_error(&mut self, program_socket: &OwnedFd) -> Option<Errno> {
         let error = self.error.take()?;
         consume_placeholder_byte(program_socket);
@@ -84,8 +86,8 @@ impl Inbox {
     }
 }
 
-/// Takes the byte of one message.
+/// Removes one placeholder byte from the program's socket.
 fn consume_placeholder_byte(program_socket: &OwnedFd) {
-    // There is one for each.
+    // Every queued message or error has a placeholder byte, so a byte is always available.
     let _ = recv(program_socket.as_raw_fd(), &mut [0], MsgFlags::MSG_DONTWAIT);
 }

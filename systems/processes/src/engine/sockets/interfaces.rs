@@ -1,4 +1,5 @@
-//! What `ioctl` tells of the node's interfaces, by which Java, `MariaDB` and ifconfig ask: netdevice(7).
+//! Emulates the `ioctl` requests that describe network interfaces, which Java, `MariaDB` and ifconfig use. See
+//! `netdevice(7)`.
 
 use std::net::Ipv4Addr;
 
@@ -11,12 +12,12 @@ use crate::engine::descriptors::Kind;
 use crate::engine::sockets::addresses::Family;
 use crate::engine::sockets::netlink::{BROADCAST, INTERFACES, Interface, PREFIX_LENGTH};
 
-/// A question and its answer: the name of an interface, and what is said of it.
+/// The size of the interface name at the start of an `ifreq`, followed by the size of the whole structure.
 const IFNAME_BYTES: usize = 16;
 const IFREQ_BYTES: usize = 40;
 
 impl Engine {
-    /// `None` if the request is about something else.
+    /// Handles an `ioctl` that queries a network interface. Returns `None` for any other `ioctl`.
     pub(crate) fn handle_interface_ioctl(&mut self, call: &Call) -> Result<Option<Action>, CallError> {
         let (request, argp, memory) = (u64::from(call.args[1] as u32), call.args[2], call.memory());
         if !(libc::SIOCGIFNAME..=libc::SIOCGIFINDEX).contains(&request) {
@@ -34,7 +35,7 @@ impl Engine {
                 .collect();
             let capacity = memory.read_u32(argp)? as usize / IFREQ_BYTES * IFREQ_BYTES;
             let buffer_address = memory.read_u64(argp + 8)?;
-            // Without a place for the list, only its length is asked for.
+            // A null buffer requests only the length of the list.
             let payload = if buffer_address == 0 { &entries[..] } else { &entries[..entries.len().min(capacity)] };
             if buffer_address != 0 {
                 memory.write(buffer_address, payload)?;
@@ -59,7 +60,7 @@ impl Engine {
             libc::SIOCGIFMTU => interface.mtu.to_le_bytes().to_vec(),
             libc::SIOCGIFINDEX => interface.index.to_le_bytes().to_vec(),
             libc::SIOCGIFMETRIC => vec![0; 4],
-            // an address that is given out locally, with the one of the network in it
+            // The Ethernet address is a locally administered MAC address that contains the node's IP address.
             libc::SIOCGIFHWADDR if is_loopback => [&interface.hardware_type.to_le_bytes()[..], &[0; 6]].concat(),
             libc::SIOCGIFHWADDR => [&interface.hardware_type.to_le_bytes()[..], &[2, 0], &node_ip.octets()].concat(),
             _ => return Err(Errno::EPERM.into()),

@@ -1,4 +1,4 @@
-//! Connections within a node: no link carries them, and no fault hits them.
+//! Connections within a single node. They bypass the simulated network and are not affected by faults.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,35 +14,37 @@ use crate::error::Error;
 use crate::event::{End, Event, Refusal};
 use crate::program::NodeId;
 
-/// How long a segment takes where nobody looks for it: programs that answer one another for ever would else stop the time.
+/// The delay of a segment unless a program polls for it. Without a delay, two programs that exchange messages forever
+/// would keep simulated time from advancing.
 const LATENCY: Duration = Duration::from_micros(20);
 
-/// Linux asks so often whether a listener has room, each time after twice the time.
+/// The number of times that Linux retries a connection while the listener's backlog is full. The delay doubles with
+/// each retry.
 const MAX_CONNECT_RETRIES: u32 = 7;
 
-/// What an end of a connection sends to the other one.
+/// A unit of data or control that one end of a connection sends to the other.
 #[derive(Debug)]
 pub(crate) enum Segment {
     Bytes(Vec<u8>),
-    /// No more will come.
+    /// The sender has closed its side of the connection (FIN).
     Finish,
     Reset,
 }
 
-/// What is on its way within nodes.
+/// The loopback traffic that is in flight on all nodes.
 #[derive(Debug, Default)]
 pub(crate) struct Loopback {
     in_flight: BTreeMap<(Duration, u64), Packet>,
     last_sequence_number: u64,
-    /// Those whose programs have ever used it.
+    /// The nodes whose programs have opened a loopback connection.
     nodes: BTreeSet<NodeId>,
-    /// Those whose programs may have sent something on it since it was last collected.
+    /// The nodes whose programs may have sent loopback data since the last collection.
     dirty_nodes: BTreeSet<NodeId>,
 }
 
 #[derive(Debug)]
 enum Packet {
-    /// This end wants to be connected, and was refused for want of room so many times.
+    /// A connection request, with the number of earlier attempts that found the backlog full.
     Connect(End, u32),
     Segment {
         from: End,
@@ -57,40 +59,40 @@ impl Loopback {
         self.in_flight.insert((arrival_time, self.last_sequence_number), packet);
     }
 
-    /// A program opens a connection to its own node.
+    /// Starts a connection from a program to its own node.
     pub(crate) fn open(&mut self, now: Duration, node: NodeId, end: End) {
         self.nodes.insert(node);
         self.schedule(now + LATENCY, Packet::Connect(end, 0));
     }
 
-    /// When the next segment arrives.
+    /// Returns the arrival time of the next packet.
     pub(crate) fn next_arrival(&self) -> Option<Duration> {
         self.in_flight.first_key_value().map(|(&(time, _), _)| time)
     }
 
-    /// Whether something may be on its way between programs of this node.
+    /// Returns whether data may be in flight between programs on this node.
     pub(crate) fn is_busy(&self, node: NodeId) -> bool {
         self.nodes.contains(&node) && (self.dirty_nodes.contains(&node) || !self.in_flight.is_empty())
     }
 
-    /// All that programs have sent is on its way.
+    /// Records that all data sent so far has been collected.
     pub(crate) fn mark_collected(&mut self) {
         self.dirty_nodes.clear();
     }
 
-    /// A node has no connections any more.
+    /// Records that a node has lost all of its connections.
     pub(crate) fn remove_node(&mut self, node: NodeId) {
         self.nodes.remove(&node);
     }
 }
 
 impl Engine {
-    /// Whether this is an end of a connection between programs of one node.
+    /// Returns whether a socket belongs to a connection between programs on the same node.
     pub(crate) fn is_loopback_connection(&self, inode: u64) -> bool {
         self.sockets.connection(inode).is_some_and(|connection| connection.is_loopback)
     }
 
-    /// A program calls the system: others on its node may find more than before.
+    /// Marks the caller's node if this system call may send loopback data to another program on the node.
     pub(crate) fn track_loopback_activity(&mut self, call: &Call) {
         if !self.sockets.loopback.nodes.contains(&call.node) {
             return;
@@ -117,7 +119,8 @@ impl Engine {
         })
     }
 
-    /// A program did something on its end: its peer on the same node learns it, or the caller.
+    /// Forwards a segment that a program sent. The segment goes to the peer if the peer is on the same node, and
+    /// otherwise becomes an event for the caller.
     pub(crate) fn forward_segment(&mut self, end: End, local_peer: Option<End>, segment: Segment) {
         if let Some(to) = local_peer {
             return self
@@ -132,8 +135,8 @@ impl Engine {
         });
     }
 
-    /// A program looks without waiting: what others on its node have sent before is there, as the kernel has it. Says whether there may be
-    /// anything.
+    /// Delivers loopback data immediately before a nonblocking call, because on Linux data that was already sent would
+    /// be visible. Returns whether any data may have been in flight.
     pub(crate) fn flush_loopback(&mut self, call: &Call) -> Result<bool, Error> {
         if !self.sockets.loopback.is_busy(call.node) {
             return Ok(false);
@@ -147,7 +150,7 @@ impl Engine {
         Ok(true)
     }
 
-    /// Brings what arrives within nodes until a time. Says whether there was anything.
+    /// Delivers the loopback packets that are due by `until`. Returns whether there were any.
     pub(crate) fn deliver_loopback_until(&mut self, until: Duration) -> Result<bool, Error> {
         let mut delivered_any = false;
         while self.sockets.loopback.next_arrival().is_some_and(|next| next <= until) {

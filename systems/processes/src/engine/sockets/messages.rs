@@ -1,4 +1,5 @@
-//! `send` and `recv` with all their kinds. A thread that would wait in the kernel waits here.
+//! Emulates the `send` and `recv` families of system calls. A thread that would block in the kernel blocks in the
+//! engine instead.
 
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::rc::Rc;
@@ -19,13 +20,13 @@ use crate::engine::sockets::ports::{Role, Socket};
 use crate::engine::sockets::unix;
 use crate::engine::tasks::{ExitAction, Wait, WatchedFd};
 
-/// So much surely fits into a socket that the kernel calls writable.
+/// The largest write that is assumed to fit in a socket that the kernel reports as writable.
 const MAX_DIRECT_WRITE_BYTES: usize = 32 << 10;
 
-/// The engine moves so much at a time.
+/// The maximum number of bytes that the engine copies at a time.
 const CHUNK_BYTES: usize = 64 << 10;
 
-/// A Unix socket does not hold this much.
+/// A write above this size does not fit in a Unix socket's buffer.
 const LARGE_WRITE_BYTES: usize = 256 << 10;
 
 /// Linux accepts about this much in one call on an idle loopback connection.
@@ -56,7 +57,8 @@ impl Engine {
         }
         if is_write && !self.sockets.by_inode.contains_key(&inode) {
             if is_blocking {
-                // To get a copy of the socket would take the place of the name.
+                // Duplicate the socket first, because doing so later would overwrite the rewritten address in scratch
+                // memory.
                 self.copy_descriptor(call, call.int_arg(0))?;
             }
             if let Some(entry) = self.translate_unix_destination(call)? {
@@ -72,7 +74,8 @@ impl Engine {
             return self.pass_to_kernel(call, inode);
         }
         if is_write {
-            // Descriptors and the like go with the first bytes, which the program sends itself.
+            // Control messages, such as descriptors, travel with the first bytes, so the program must make the call
+            // itself.
             if call.number == S::sendmmsg || MessageBuffers::from_call(call)?.has_control || !self.is_stream(call)? {
                 self.write_when_ready(call)
             } else {
@@ -96,7 +99,8 @@ impl Engine {
         }
     }
 
-    /// `read` and `write` where they need more than other files do; `None` if they don't.
+    /// Handles `read` and `write` on sockets that need special treatment. Returns `None` if the descriptor can be
+    /// treated like any other file.
     pub(crate) fn handle_socket_transfer(&mut self, call: &Call) -> Result<Option<Action>, CallError> {
         if !matches!(call.number, S::read | S::readv | S::write | S::writev) {
             return Ok(None);
@@ -119,7 +123,7 @@ impl Engine {
         Ok(None)
     }
 
-    /// The kernel does it without waiting, and finds what others on this node have sent.
+    /// Passes a call that will not block to the kernel, after delivering any pending loopback data.
     fn pass_to_kernel(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
         if self.is_loopback_connection(inode) {
             self.flush_loopback(call)?;
@@ -185,7 +189,8 @@ impl Engine {
         self.sockets.connection(inode).is_some_and(|connection| connection.error.is_some())
     }
 
-    /// The kernel has one word for all reasons why a connection ended.
+    /// Replaces `ECONNRESET` with the connection's recorded error. The kernel reports `ECONNRESET` regardless of why
+    /// the connection ended.
     fn substitute_connection_error(&mut self, call: &Call, result: i64) -> Result<i64, CallError> {
         if result != -(Errno::ECONNRESET as i64) {
             return Ok(result);
@@ -199,7 +204,7 @@ impl Engine {
         Ok(getsockopt(&socket_copy, sockopt::SockType)? == nix::sys::socket::SockType::Stream)
     }
 
-    /// Sends all that a program asks for, however slowly the other side reads.
+    /// Sends the program's entire buffer, blocking as often as needed for the peer to read it.
     fn send_all(&mut self, call: &Call, mut bytes_done: usize) -> Result<Action, CallError> {
         let buffers = MessageBuffers::from_call(call)?;
         let (socket_copy, total) = (self.copy_descriptor(call, call.int_arg(0))?, buffers.length());
@@ -214,7 +219,7 @@ impl Engine {
                 Ok(sent) => bytes_done += sent,
                 Err(Errno::EAGAIN) => return Ok(self.wait_to_resume_transfer(call, watched, bytes_done, true)),
                 Err(_) if bytes_done > 0 => break,
-                // It sends the signal, too.
+                // Let the kernel fail the call, so that it also raises SIGPIPE.
                 Err(_) => {
                     let inode = self.descriptor(call, call.int_arg(0))?.inode;
                     return self.pass_to_kernel(call, inode);
@@ -224,7 +229,7 @@ impl Engine {
         Ok(Action::Return(bytes_done as i64))
     }
 
-    /// `MSG_WAITALL`: waits until all is there that a program asks for, or no more comes.
+    /// Handles `MSG_WAITALL` by blocking until the buffer is full or the stream ends.
     fn receive_all(&mut self, call: &Call, mut bytes_done: usize) -> Result<Action, CallError> {
         let buffers = MessageBuffers::from_call(call)?;
         let (socket_copy, total) = (self.copy_descriptor(call, call.int_arg(0))?, buffers.length());
@@ -251,7 +256,8 @@ impl Engine {
         Ok(Action::Return(bytes_done as i64))
     }
 
-    /// Waits for the rest. A signal or the socket's time limit ends the wait, and the program learns how much was done.
+    /// Blocks until a partial transfer can continue. If a signal or the socket's timeout ends the wait, the call
+    /// returns the number of bytes transferred.
     fn wait_to_resume_transfer(
         &mut self,
         call: &Call,
@@ -267,7 +273,7 @@ impl Engine {
         Action::Wait(Wait::Ready(Rc::new(watched)), deadline)
     }
 
-    /// When a call on a socket gives up, if its program said so.
+    /// Returns the deadline for a call on a socket, if the program has set a send or receive timeout.
     pub(crate) fn socket_deadline(&mut self, call: &Call, is_write: bool) -> Option<std::time::Duration> {
         let inode =
             self.descriptor(call, call.int_arg(0)).ok().filter(|descriptor| descriptor.kind == Kind::Socket)?.inode;
@@ -279,7 +285,7 @@ impl Engine {
         timeout.map(|timeout| self.deadline(call, timeout))
     }
 
-    /// The calls on sockets whose messages have borders.
+    /// Handles send and receive calls on message-oriented sockets.
     fn handle_datagram(&mut self, call: &Call, inode: u64, flags: i32, is_blocking: bool) -> Result<Action, CallError> {
         match call.number {
             S::sendmmsg | S::recvmmsg => self.handle_mmsg(call, inode, flags, is_blocking),
@@ -303,7 +309,8 @@ impl Engine {
         Ok(Action::Wait(Wait::Ready(Rc::new(watched)), deadline))
     }
 
-    /// `sendmmsg` and `recvmmsg`: as many as go without waiting, one at least.
+    /// Handles `sendmmsg` and `recvmmsg`. Transfers as many messages as possible without blocking, and waits only for
+    /// the first message.
     fn handle_mmsg(&mut self, call: &Call, inode: u64, flags: i32, is_blocking: bool) -> Result<Action, CallError> {
         let [_, msgvec, vlen, ..] = call.args;
         let mut count = 0;
@@ -336,7 +343,7 @@ impl Engine {
         self.send_datagram(call, inode, to, &bytes, &buffers.control(call.memory())?)
     }
 
-    /// Gives the program the message that came first; `None` if there is none.
+    /// Copies the oldest queued message to the program and returns its length. Returns `None` if the queue is empty.
     fn receive_message(
         &mut self,
         call: &Call,

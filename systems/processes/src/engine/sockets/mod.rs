@@ -1,17 +1,16 @@
-//! Sockets as a program sees them. Each is one of the kernel's unix sockets, whose other end is the engine: no port is
-//! opened, nothing
-//! leaves the machine, and reading, writing and epoll stay the kernel's.
+//! Emulates IP sockets. Each socket is backed by a kernel Unix socket whose other end belongs to the engine. No real
+//! port is opened, no data leaves the host, and the kernel still handles reads, writes and epoll.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | `addresses`, `options`, `supported` | what programs write and read of them |
-//! | `ports` | who is bound where |
-//! | `connect` | how a connection is opened |
-//! | `loopback` | connections within a node |
+//! | `addresses`, `options`, `supported` | Socket addresses and options |
+//! | `ports` | Port bindings |
+//! | `connect` | Opening connections |
+//! | `loopback` | Connections within a node |
 //! | `messages`, `buffers` | `send` and `recv` |
-//! | `udp`, `netlink`, `inbox`, `control` | messages with borders |
-//! | `interfaces` | what `ioctl` tells of them |
-//! | `unix` | private addresses of Unix sockets |
+//! | `udp`, `netlink`, `inbox`, `control` | Message-oriented sockets |
+//! | `interfaces` | Interface queries through `ioctl` |
+//! | `unix` | Private addresses of Unix sockets |
 
 pub(crate) mod addresses;
 mod buffers;
@@ -146,7 +145,7 @@ impl Engine {
         Ok(Action::Return(number))
     }
 
-    /// What a new socket receives; the engine learns when it is closed.
+    /// Creates the receive queue for a new socket, and watches the socket so that the engine notices when it is closed.
     fn create_inbox(&mut self, call: &Call, fd: i32, inode: u64) -> Result<Inbox, CallError> {
         let socket_copy = self.copy_descriptor(call, fd)?;
         let engine_socket = self.sockets.connect_to_hub(&socket_copy)?;
@@ -156,7 +155,7 @@ impl Engine {
         Ok(Inbox::new(engine_socket))
     }
 
-    /// A program asks for what no node has. The caller learns it once.
+    /// Reports that a program requested an unsupported feature. Each feature is reported once per node.
     pub(crate) fn report_unsupported_feature(&mut self, node: NodeId, feature: &'static str) {
         let reported_features = &mut self.nodes[node.0].lacks;
         if !reported_features.contains(&feature) {
@@ -165,7 +164,8 @@ impl Engine {
         }
     }
 
-    /// The kernel binds the socket to a name that is its own, by which the engine learns whether it is still open.
+    /// Emulates `bind`. The underlying Unix socket is bound to a unique name, which lets the engine check whether the
+    /// socket is still open.
     fn bind(&mut self, call: &Call, inode: u64, requested_address: SocketAddr) -> Result<Action, CallError> {
         let ip = requested_address.ip();
         if !ip.is_unspecified() && !self.is_local_ip(call.node, ip) {
@@ -181,7 +181,7 @@ impl Engine {
             return Err(Errno::EADDRINUSE.into());
         }
         let socket_copy = self.copy_descriptor(call, call.int_arg(0))?;
-        // One that was bound before has its name.
+        // This fails if the socket is already bound, because it already has a name.
         bind(socket_copy.as_raw_fd(), &self.sockets.abstract_address(inode)?)?;
         match self.sockets.by_inode.get_mut(&inode).map(|socket| &mut socket.role) {
             Some(Role::Datagrams(datagrams)) => {
@@ -193,7 +193,7 @@ impl Engine {
         Ok(Action::Return(0))
     }
 
-    /// A port that nobody has at this address.
+    /// Returns an ephemeral port that is not in use on `ip`.
     fn allocate_free_port(&mut self, call: &Call, inode: u64, ip: IpAddr) -> u16 {
         loop {
             let port = self.node(call).take_port();
@@ -235,7 +235,8 @@ impl Engine {
         Ok(Action::KernelThen(call.entry, ExitAction::Accept { listener, addrlen: addr_capacity }))
     }
 
-    /// The kernel accepted the connection that came first.
+    /// Completes an `accept` after the kernel has accepted the oldest pending connection, and writes the peer's
+    /// address.
     pub(crate) fn finish_accept(
         &mut self,
         call: &Call,

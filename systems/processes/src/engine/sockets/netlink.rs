@@ -1,4 +1,5 @@
-//! Netlink's lists of interfaces and addresses, which `getifaddrs` and Go ask for: rtnetlink(7). Each node has `lo` and `eth0`.
+//! Emulates the netlink lists of interfaces and addresses, which `getifaddrs` and Go request. Each node has `lo` and
+//! `eth0`. See `rtnetlink(7)`.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -11,7 +12,7 @@ use crate::engine::sockets::control::IpHeader;
 use crate::engine::sockets::inbox::Message;
 use crate::engine::sockets::ports::Socket;
 
-/// An interface: its number, name, kind, flags and largest packet.
+/// A network interface, with its index, name, hardware type, flags and MTU.
 pub(super) struct Interface {
     pub(super) index: u32,
     pub(super) name: &'static [u8],
@@ -21,9 +22,9 @@ pub(super) struct Interface {
 }
 
 pub(super) const INTERFACES: [Interface; 2] = [
-    // up, loopback, running, and with a lower layer that is up
+    // IFF_UP, IFF_LOOPBACK, IFF_RUNNING and IFF_LOWER_UP
     Interface { index: 1, name: b"lo\0", hardware_type: libc::ARPHRD_LOOPBACK, flags: 0x1_0049, mtu: 65536 },
-    // up, broadcast, running, multicast, and with a lower layer that is up
+    // IFF_UP, IFF_BROADCAST, IFF_RUNNING, IFF_MULTICAST and IFF_LOWER_UP
     Interface { index: 2, name: b"eth0\0", hardware_type: libc::ARPHRD_ETHER, flags: 0x1_1043, mtu: 1500 },
 ];
 
@@ -31,11 +32,11 @@ pub(super) const INTERFACES: [Interface; 2] = [
 pub(super) const PREFIX_LENGTH: u8 = 8;
 pub(super) const BROADCAST: Ipv4Addr = Ipv4Addr::new(10, 255, 255, 255);
 
-/// The lengths of what stands before every message, and of a question at least.
+/// The size of the `nlmsghdr` that starts every message. This is also the minimum size of a request.
 const HEADER_BYTES: usize = 16;
 
 impl Engine {
-    /// Answers a question of a program.
+    /// Handles a netlink request and queues the response. Returns the length of the request.
     pub(crate) fn handle_netlink_request(
         &mut self,
         call: &Call,
@@ -74,7 +75,7 @@ impl Engine {
                     })
                     .collect()
             }
-            // Others have no entries.
+            // All other request types get an empty list.
             _ => Vec::new(),
         };
         let done_message = encode_message(libc::NLMSG_DONE as u16, libc::NLM_F_MULTI, &[0; 4]);
@@ -85,7 +86,7 @@ impl Engine {
         Ok(request.len())
     }
 
-    /// The address of a socket that asks: its number is that of the process.
+    /// Returns the `sockaddr_nl` of a netlink socket. Its port ID is the virtual PID of the process.
     pub(crate) fn netlink_socket_address(&mut self, call: &Call) -> Vec<u8> {
         let port_id = self.process(call).virtual_pid;
         [&(libc::AF_NETLINK as u16).to_le_bytes()[..], &[0; 2], &port_id.to_le_bytes(), &[0; 4]].concat()
@@ -96,7 +97,7 @@ fn family_of(ip: IpAddr) -> i32 {
     if ip.is_ipv4() { libc::AF_INET } else { libc::AF_INET6 }
 }
 
-/// An attribute with its kind and length, as long as a multiple of four bytes.
+/// Encodes an attribute with its length and type, padded to a multiple of four bytes.
 fn encode_attribute(kind: u16, value: &[u8]) -> Vec<u8> {
     let length = 4 + value.len();
     let mut bytes = [&(length as u16).to_le_bytes()[..], &kind.to_le_bytes(), value].concat();
@@ -104,7 +105,7 @@ fn encode_attribute(kind: u16, value: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// An `ifinfomsg` with its attributes.
+/// Encodes an `ifinfomsg` with its attributes.
 fn encode_link_message(interface: &Interface, node_ip: Ipv4Addr) -> Vec<u8> {
     let Interface { index: number, name, hardware_type: kind, flags, mtu } = interface;
     let [a, b, c, d] = node_ip.octets();
@@ -118,7 +119,7 @@ fn encode_link_message(interface: &Interface, node_ip: Ipv4Addr) -> Vec<u8> {
     bytes
 }
 
-/// An `ifaddrmsg` with its attributes.
+/// Encodes an `ifaddrmsg` with its attributes.
 fn encode_address_message(ifindex: u32, ip: IpAddr) -> Vec<u8> {
     let octets = match ip {
         IpAddr::V4(ip) => ip.octets().to_vec(),

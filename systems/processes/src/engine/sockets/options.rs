@@ -1,4 +1,5 @@
-//! Options of sockets. What a program sets it reads again; those that change what it sees are looked up where they matter.
+//! Emulates `setsockopt` and `getsockopt`. The engine stores each option that a program sets, so the program can read
+//! it back. Options that affect behavior are looked up where they apply.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,14 +18,15 @@ use crate::engine::sockets::supported::{validate_get, validate_set};
 use crate::engine::tasks::ExitAction;
 use crate::event::Timeouts;
 
-/// The values that were set, by level and name. An accepted connection has those of its listener.
+/// The option values that a program has set, keyed by `(level, optname)`. An accepted connection inherits the options
+/// of its listener.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Options(BTreeMap<(i32, i32), Vec<u8>>);
 
-/// No option that programs set is longer.
+/// The maximum size of a stored option value. Longer values are truncated.
 const MAX_OPTION_BYTES: usize = 256;
 
-/// Options that are on or off, and read as 1 when they are on.
+/// Boolean options. Any nonzero value reads back as 1.
 const BOOLEAN_OPTIONS: [(i32, i32); 6] = [
     (libc::SOL_SOCKET, libc::SO_REUSEADDR),
     (libc::SOL_SOCKET, libc::SO_REUSEPORT),
@@ -34,7 +36,7 @@ const BOOLEAN_OPTIONS: [(i32, i32); 6] = [
     (libc::IPPROTO_IPV6, libc::IPV6_V6ONLY),
 ];
 
-/// By these a program asks for what is sent to a group.
+/// The options that join a multicast group.
 const MULTICAST_JOIN_OPTIONS: [(i32, i32); 4] = [
     (libc::IPPROTO_IP, libc::IP_ADD_MEMBERSHIP),
     (libc::IPPROTO_IP, MCAST_JOIN_GROUP),
@@ -43,7 +45,7 @@ const MULTICAST_JOIN_OPTIONS: [(i32, i32); 4] = [
 ];
 const MCAST_JOIN_GROUP: i32 = 42;
 
-/// What Linux answers before anybody sets them: tcp(7), ip(7), socket(7).
+/// The Linux default values. See `tcp(7)`, `ip(7)` and `socket(7)`.
 const DEFAULTS: [((i32, i32), i32); 9] = [
     ((libc::SOL_SOCKET, libc::SO_RCVBUF), 131_072),
     ((libc::SOL_SOCKET, libc::SO_SNDBUF), 16384),
@@ -57,7 +59,7 @@ const DEFAULTS: [((i32, i32), i32); 9] = [
 ];
 
 impl Options {
-    /// The number that an option has, or the first half of one that has more.
+    /// Returns the first four bytes of an option's value as an `int_arg`, or the default if the option is not set.
     pub(crate) fn int_value(&self, level: i32, name: i32) -> i32 {
         let default = || DEFAULTS.iter().find(|(key, _)| *key == (level, name)).map_or(0, |&(_, value)| value);
         self.0
@@ -75,12 +77,14 @@ impl Options {
         self.int_value(level, name) != 0
     }
 
-    /// Closing resets the connection.
+    /// Returns whether closing the socket resets the connection, which is the case if `SO_LINGER` is on with a zero
+    /// timeout.
     pub(crate) fn resets_on_close(&self) -> bool {
         let linger = self.0.get(&(libc::SOL_SOCKET, libc::SO_LINGER));
         linger.is_some_and(|linger| linger.len() >= 8 && linger[..4] != [0; 4] && linger[4..8] == [0; 4])
     }
 
+    /// Returns the value of a `read_timeval` socket option, or `None` if the option is unset or zero.
     fn timeval_option(&self, name: i32) -> Option<Duration> {
         let (seconds, rest) = self.0.get(&(libc::SOL_SOCKET, name))?.split_first_chunk::<8>()?;
         let (microseconds, _) = rest.split_first_chunk::<8>()?;
@@ -89,17 +93,17 @@ impl Options {
         Some(time).filter(|time| !time.is_zero())
     }
 
-    /// How long sending waits for room.
+    /// Returns `SO_SNDTIMEO`, the maximum time that a send blocks on a full buffer.
     pub(crate) fn send_timeout(&self) -> Option<Duration> {
         self.timeval_option(libc::SO_SNDTIMEO)
     }
 
-    /// How long receiving waits.
+    /// Returns `SO_RCVTIMEO`, the maximum time that a receive blocks.
     pub(crate) fn receive_timeout(&self) -> Option<Duration> {
         self.timeval_option(libc::SO_RCVTIMEO)
     }
 
-    /// When a connection without answers is over.
+    /// Returns the `TCP_USER_TIMEOUT` and keepalive timeouts, which end a connection whose peer does not respond.
     pub(crate) fn timeouts(&self) -> Timeouts {
         let tcp_option = |name| u64::try_from(self.int_value(libc::IPPROTO_TCP, name)).unwrap_or_default();
         let unacknowledged =
@@ -114,6 +118,7 @@ impl Options {
 }
 
 impl Engine {
+    /// Handles `setsockopt` on an emulated socket.
     pub(crate) fn set_option(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
         let [_, level, optname, optval, optlen, _] = call.args;
         let (level, optname) = (level as i32, optname as i32);
@@ -123,7 +128,7 @@ impl Engine {
         if BOOLEAN_OPTIONS.contains(&(level, optname)) {
             bytes = i32::from(int_value != 0).to_le_bytes().to_vec();
         } else if level == libc::SOL_SOCKET && matches!(optname, libc::SO_RCVBUF | libc::SO_SNDBUF) {
-            // The kernel counts its own needs on top.
+            // Linux doubles the requested size to allow for bookkeeping overhead, and enforces a minimum.
             bytes = int_value.saturating_mul(2).max(4608).to_le_bytes().to_vec();
         }
         if (level, optname) == (libc::SOL_SOCKET, libc::SO_SNDBUF) && self.sockets.by_inode[&inode].is_tcp() {
@@ -152,7 +157,7 @@ impl Engine {
         let options = &self.sockets.by_inode[&inode].options;
         let was_small = options.is_set(libc::SOL_SOCKET, libc::SO_SNDBUF)
             && options.int_value(libc::SOL_SOCKET, libc::SO_SNDBUF) as usize <= 2 * SMALL_BYTES;
-        // While it connects, the socket's buffer must stay full.
+        // The send buffer must stay full while the socket is connecting.
         let is_connecting =
             self.sockets.connection(inode).is_some_and(|connection| matches!(connection.state, State::Connecting(_)));
         if bytes <= SMALL_BYTES || was_small && !is_connecting {
@@ -162,6 +167,7 @@ impl Engine {
         Ok(())
     }
 
+    /// Handles `getsockopt` on an emulated socket.
     pub(crate) fn get_option(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
         let [_, level, name, optval, optlen, _] = call.args;
         let key = (level as i32, name as i32);
@@ -172,7 +178,7 @@ impl Engine {
             (libc::SOL_SOCKET, libc::SO_ERROR) if is_datagram => {
                 self.take_datagram_error(call, inode)?.map_or(0, |error| error as i32)
             }
-            // The kernel knows whether there is one, and clears it; it has one word for all of them.
+            // The kernel tracks and clears the pending error, but reports every error as `ECONNRESET`.
             (libc::SOL_SOCKET, libc::SO_ERROR) => {
                 return Ok(Action::KernelThen(call.entry, ExitAction::Callback(Engine::translate_socket_error)));
             }
@@ -214,7 +220,8 @@ impl Engine {
         Ok(Action::Return(0))
     }
 
-    /// Says in the place of the kernel's one word for all errors why a connection ended.
+    /// Replaces the `ECONNRESET` that the kernel returns for `SO_ERROR` with the actual reason that the connection
+    /// ended.
     fn translate_socket_error(&mut self, call: &Call, result: i64) -> Result<i64, CallError> {
         let inode = self.descriptor(call, call.int_arg(0))?.inode;
         if result == 0
@@ -271,7 +278,7 @@ fn translate_peer(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, 
     Ok(result)
 }
 
-/// A `tcp_info` that tells whether the connection stands: 1 is established, 7 closed, 10 a listener.
+/// Returns a `tcp_info` in which only `tcpi_state` is set: 1 for established, 7 for closed, or 10 for listening.
 fn tcp_info(socket: &Socket) -> Vec<u8> {
     let state = match socket.role {
         Role::End(_) => 1,

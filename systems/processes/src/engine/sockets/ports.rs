@@ -1,4 +1,5 @@
-//! Who is bound where: one port has room for a socket at each address, and for several that share it.
+//! Tracks the addresses that sockets are bound to. Several sockets can use one port if their IP addresses differ or if
+//! they enable address reuse.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::os::fd::AsRawFd;
@@ -16,29 +17,31 @@ use crate::engine::stable_hash::hash_route;
 use crate::event::End;
 use crate::program::NodeId;
 
-/// A socket that its program takes for one of a network.
+/// An emulated socket, which the program sees as a network socket.
 #[derive(Debug)]
 pub(crate) struct Socket {
-    /// They are counted in the order in which they were made, the same in every run; inodes are not.
+    /// The socket's sequence number, in creation order. Unlike the inode, this number is the same in every run.
     pub(crate) number: End,
     pub(crate) node: NodeId,
     pub(crate) family: Family,
     pub(crate) options: Options,
     pub(crate) role: Role,
-    /// It takes connections.
+    /// Whether the socket is listening for connections.
     pub(crate) is_listening: bool,
 }
 
+/// The protocol and state of an emulated socket.
 #[derive(Debug)]
 pub(crate) enum Role {
-    /// One of TCP that was only made.
+    /// A TCP socket that is neither bound nor connected.
     Unbound,
-    /// One of TCP that has an address and no connection.
+    /// A TCP socket that is bound but not connected.
     Bound(SocketAddr),
+    /// One end of a TCP connection.
     End(End),
-    /// One of UDP.
+    /// A UDP socket.
     Datagrams(UdpSocket),
-    /// One that asks for the node's interfaces.
+    /// A netlink socket, which programs use to list the node's network interfaces.
     Netlink(Inbox),
 }
 
@@ -47,7 +50,7 @@ impl Socket {
         matches!(self.role, Role::Unbound | Role::Bound(_) | Role::End(_))
     }
 
-    /// What waits for the program, if that has borders.
+    /// Returns the receive queue of a UDP or netlink socket.
     pub(crate) fn inbox(&mut self) -> Option<&mut Inbox> {
         match &mut self.role {
             Role::Datagrams(datagrams) => Some(&mut datagrams.inbox),
@@ -56,7 +59,7 @@ impl Socket {
         }
     }
 
-    /// Where it is bound.
+    /// Returns the local address of a bound TCP or UDP socket.
     fn bound_address(&self) -> Option<SocketAddr> {
         match &self.role {
             Role::Bound(address) => Some(*address),
@@ -69,11 +72,13 @@ impl Socket {
         self.options.is_on(SOL_SOCKET, option)
     }
 
-    /// Whether it is responsible for what goes to this address.
+    /// Returns whether the socket's bound address matches the destination `to`.
     pub(crate) fn matches_destination(&self, to: SocketAddr) -> bool {
         self.bound_address().is_some_and(|address| address.port() == to.port() && self.covers(address.ip(), to.ip()))
     }
 
+    /// Returns whether this socket, if bound to the first address, receives traffic for `ip`. A wildcard IPv6 socket
+    /// also receives IPv4 traffic unless `IPV6_V6ONLY` is set.
     fn covers(&self, address: IpAddr, ip: IpAddr) -> bool {
         match address {
             IpAddr::V4(address) if address.is_unspecified() => ip.is_ipv4(),
@@ -84,7 +89,7 @@ impl Socket {
         }
     }
 
-    /// Whether it would get what this other one gets at `to`.
+    /// Returns whether this socket would receive some of the same traffic as `other`, if `other` were bound to `to`.
     fn overlaps(&self, other: &Socket, to: SocketAddr) -> bool {
         let Some(address) = self.bound_address().filter(|address| address.port() == to.port()) else { return false };
         let probe_ips = [IpAddr::V4(Ipv4Addr::LOCALHOST), IpAddr::V6(Ipv6Addr::LOCALHOST)];
@@ -95,7 +100,8 @@ impl Socket {
         }
     }
 
-    /// Whether both may have one address: socket(7), `SO_REUSEADDR` and `SO_REUSEPORT`.
+    /// Returns whether the two sockets may bind to the same address. See `SO_REUSEADDR` and `SO_REUSEPORT` in
+    /// `socket(7)`.
     fn can_share_address(&self, other: &Socket, will_listen: bool) -> bool {
         let both_enable = |option| self.is_on(option) && other.is_on(option);
         both_enable(SO_REUSEPORT) || both_enable(SO_REUSEADDR) && !(self.is_tcp() && (self.is_listening || will_listen))
@@ -103,7 +109,7 @@ impl Socket {
 }
 
 impl Sockets {
-    /// Where a socket is, and where its peer is if it has one.
+    /// Returns a socket's local address, and its peer's address if it is connected.
     pub(crate) fn addresses(&self, inode: u64) -> (SocketAddr, Option<SocketAddr>) {
         let Some(socket) = self.by_inode.get(&inode) else { return (Family::V4.unspecified(), None) };
         match &socket.role {
@@ -119,19 +125,20 @@ impl Sockets {
         }
     }
 
-    /// The connection that the socket with this inode is an end of.
+    /// Returns the connection of the socket with this inode.
     pub(crate) fn connection(&self, inode: u64) -> Option<&Connection> {
         let Some(Socket { role: Role::End(end), .. }) = self.by_inode.get(&inode) else { return None };
         self.ends.get(end)
     }
 
-    /// Why a connection ended that the kernel calls reset.
+    /// Takes the actual error that ended a connection. The kernel reports each of these errors as a reset.
     pub(crate) fn take_error(&mut self, inode: u64) -> Option<Errno> {
         let Some(Socket { role: Role::End(end), .. }) = self.by_inode.get(&inode) else { return None };
         self.ends.get_mut(end)?.error.take()
     }
 
-    /// Whether another socket keeps this one from having an address, or from listening at it.
+    /// Returns whether another open socket prevents this socket from binding to the address, or from listening on it if
+    /// `will_listen` is set. Removes conflicting sockets that turn out to be closed.
     pub(crate) fn is_address_in_use(&mut self, inode: u64, address: SocketAddr, will_listen: bool) -> bool {
         let Some(this_socket) = self.by_inode.get(&inode) else { return false };
         let is_conflicting = |other: &Socket| {
@@ -152,15 +159,17 @@ impl Sockets {
         })
     }
 
-    /// Whether some program still has this socket, which is bound: the kernel frees its name when it is closed.
+    /// Returns whether any process still has this bound socket open. The kernel releases the socket's name on the last
+    /// close, so this method tries to bind to that name.
     fn is_open(&self, inode: u64) -> bool {
         let bind_result = socket(AddressFamily::Unix, SockType::Stream, SockFlag::SOCK_CLOEXEC, None)
             .and_then(|probe| self.abstract_address(inode).and_then(|name| bind(probe.as_raw_fd(), &name)));
         bind_result == Err(Errno::EADDRINUSE)
     }
 
-    /// The socket that gets what goes from one address to another: one at just this address before one at all. Of several that share
-    /// an address the sender's and the seed choose one.
+    /// Returns the inode of the socket that receives traffic from `from` to `to`. An exact address match takes
+    /// precedence over a wildcard. If several sockets match equally well, a hash of the seed and the two addresses
+    /// selects one.
     pub(crate) fn find_receiver(
         &self,
         node: NodeId,

@@ -1,7 +1,8 @@
-//! Which options a TCP or UDP socket accepts.
+//! Validates the options that a program gets or sets on a TCP or UDP socket.
 //!
-//! Servers detect kernel features by setting an option, and rely on the feature if the call succeeds. So the engine refuses the options that
-//! Linux 6.1 does not have, and also the features that would change what a program reads or writes but that the engine does not emulate.
+//! Servers detect kernel features by setting an option, and rely on the feature if the call succeeds. The engine
+//! therefore rejects options that Linux 6.1 does not have. It also rejects features that it does not emulate, if they
+//! would change the data that a program reads or writes.
 
 use nix::errno::Errno;
 use nix::libc::{self, IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, IPPROTO_UDP, SOL_SOCKET};
@@ -35,7 +36,7 @@ fn option_exists(level: i32, name: i32) -> bool {
     )
 }
 
-/// Returns the error of `getsockopt`, if there is one.
+/// Checks that `getsockopt` may read this option, and returns the call's error otherwise.
 pub(super) fn validate_get(socket: &Socket, level: i32, name: i32) -> Result<(), Errno> {
     if matches!(socket.role, Role::Netlink(_)) {
         Ok(())
@@ -48,7 +49,7 @@ pub(super) fn validate_get(socket: &Socket, level: i32, name: i32) -> Result<(),
     }
 }
 
-/// Returns the error of `setsockopt`, if there is one.
+/// Checks that `setsockopt` may set this option to `value`, and returns the call's error otherwise.
 pub(super) fn validate_set(socket: &Socket, level: i32, name: i32, value: &[u8]) -> Result<(), Errno> {
     if matches!(socket.role, Role::Netlink(_)) {
         return Ok(());

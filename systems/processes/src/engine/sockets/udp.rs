@@ -1,4 +1,5 @@
-//! UDP: datagrams keep their borders and say where they come from. Within a node they arrive at once; others are the caller's to carry.
+//! Emulates UDP. Datagrams keep their boundaries and carry their source address. Delivery within a node is immediate.
+//! The engine's caller transports datagrams between nodes.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV4};
 
@@ -13,18 +14,19 @@ use crate::engine::sockets::ports::{Role, Socket};
 use crate::event::Event;
 use crate::program::NodeId;
 
-/// A socket of UDP.
+/// The state of a UDP socket.
 #[derive(Debug)]
 pub(crate) struct UdpSocket {
     pub(crate) local: Option<SocketAddr>,
-    /// Where its program bound it, and where it is again when it has no peer any more.
+    /// The address that the program passed to `bind`. The local address reverts to this address when the socket is
+    /// disconnected.
     pub(crate) bound: Option<SocketAddr>,
-    /// The only one from whom it takes datagrams, if it was connected.
+    /// The peer of a connected socket. A connected socket accepts datagrams only from this address.
     pub(crate) remote: Option<SocketAddr>,
     pub(crate) inbox: Inbox,
 }
 
-/// The longest datagram: what IPv4 has room for.
+/// The maximum payload of a UDP datagram over IPv4.
 const MAX_DATAGRAM_BYTES: usize = 65507;
 
 /// The maximum number of datagrams that one call with `UDP_SEGMENT` may send.
@@ -38,7 +40,7 @@ impl Engine {
         }
     }
 
-    /// `connect`: from now on it has one peer, or any if the program names none.
+    /// Handles `connect` on a UDP socket. Sets the peer to `to`, or disconnects the socket if `to` is `None`.
     pub(crate) fn connect_udp(&mut self, call: &Call, inode: u64, to: Option<SocketAddr>) -> Result<Action, CallError> {
         if let Some(to) = to {
             let from = self.source_ip(call.node, to.ip())?;
@@ -52,7 +54,8 @@ impl Engine {
         Ok(Action::Return(0))
     }
 
-    /// Gives a socket without an address this one, and a port.
+    /// Binds the socket to `ip` unless it already has a specific IP address, and allocates a port if it has none.
+    /// Returns the local address.
     fn autobind_udp(&mut self, call: &Call, inode: u64, ip: IpAddr) -> Result<SocketAddr, CallError> {
         let port = match self.udp_socket_mut(inode)?.local {
             Some(local) if !local.ip().is_unspecified() => return Ok(local),
@@ -64,7 +67,7 @@ impl Engine {
         Ok(local)
     }
 
-    /// The address of a node from which it reaches this one.
+    /// Returns the source IP address that a node uses to reach `to`.
     pub(crate) fn source_ip(&self, node: NodeId, to: IpAddr) -> Result<IpAddr, Errno> {
         match to {
             IpAddr::V4(to) if to.is_loopback() || to.is_unspecified() => Ok(Ipv4Addr::LOCALHOST.into()),
@@ -74,7 +77,7 @@ impl Engine {
         }
     }
 
-    /// Whether this is an address of the node itself.
+    /// Returns whether `ip` is a loopback address or the node's own address.
     pub(crate) fn is_local_ip(&self, node: NodeId, ip: IpAddr) -> bool {
         ip.is_loopback() || ip == IpAddr::V4(self.nodes[node.0].machine.address)
     }
@@ -154,8 +157,10 @@ impl Engine {
         Ok(())
     }
 
-    /// Brings a datagram to whoever takes it on a node. `false` if nobody does: a machine says so to the sender, whom
-    /// [`Engine::datagram_refused`] tells. One without power says nothing, and this is `true`.
+    /// Delivers a datagram to the matching socket on a node.
+    ///
+    /// Returns `false` if no socket matches. A real host would then notify the sender, which the caller does with
+    /// [`Engine::datagram_refused`]. A node that is powered off sends no such notification, so the result is `true`.
     pub fn deliver_datagram(&mut self, node: NodeId, from: SocketAddrV4, to: SocketAddrV4, bytes: &[u8]) -> bool {
         self.is_off(node) || self.enqueue_datagram(node, from.into(), to.into(), IpHeader::default(), bytes)
     }
@@ -184,12 +189,13 @@ impl Engine {
                 self.nodes[node.0].may_be_ready = true;
                 return true;
             }
-            // It was closed a moment ago.
+            // The socket has just been closed. Remove it and look for another receiver.
             self.sockets.by_inode.remove(&inode);
         }
     }
 
-    /// Nobody took what a program sent from one address to the other: if its socket has just this peer, its next call fails.
+    /// Reports that no socket accepted a datagram sent from `from` to `to`. If the sending socket is connected to `to`,
+    /// its next call fails with `ECONNREFUSED`.
     pub fn datagram_refused(&mut self, node: NodeId, from: SocketAddrV4, to: SocketAddrV4) {
         self.report_datagram_refused(node, from.into(), to.into());
     }
@@ -205,7 +211,7 @@ impl Engine {
         }
     }
 
-    /// Why an earlier datagram did not arrive, if the program was not notified yet.
+    /// Takes the pending error from an earlier datagram that was not delivered, if there is one.
     pub(crate) fn take_datagram_error(&mut self, call: &Call, inode: u64) -> Result<Option<Errno>, CallError> {
         let inbox = self.sockets.by_inode.get_mut(&inode).and_then(Socket::inbox);
         if !inbox.is_some_and(|inbox| inbox.has_error()) {

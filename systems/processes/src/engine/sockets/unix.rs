@@ -38,7 +38,7 @@ const LINKS_DIR: &str = "s";
 pub(crate) struct UnixNames {
     /// The kernel's name for each abstract name that programs use.
     abstract_names: BTreeMap<Vec<u8>, Vec<u8>>,
-    /// The name that programs see for each name of the kernel.
+    /// The name that programs see for each name that the kernel uses.
     visible_names: BTreeMap<Vec<u8>, Vec<u8>>,
     /// The number of the symbolic link to each real directory that contains sockets.
     directories: BTreeMap<PathBuf, usize>,
@@ -126,7 +126,7 @@ impl Engine {
         Ok(Some(call.with_args(|args| args[1] = scratch_addr)))
     }
 
-    /// Refuses a `sendmmsg` that names destinations, because these are not translated.
+    /// Rejects a `sendmmsg` that specifies destination addresses, because the engine does not translate them.
     fn reject_sendmmsg_addresses(&mut self, call: &Call) -> Result<(), CallError> {
         let [_, msgvec, vlen, ..] = call.args;
         for index in 0..vlen.min(libc::UIO_MAXIOV as u64) {
@@ -171,7 +171,8 @@ impl Engine {
         Ok(Some(format_address(&kernel_name)))
     }
 
-    /// Runs a call that returns the address of a Unix socket. The kernel writes to the engine's memory, where no address is truncated.
+    /// Runs a call that returns the address of a Unix socket. The kernel writes the address to the engine's scratch
+    /// buffer, which is large enough to avoid truncation.
     pub(super) fn receive_unix_address(&mut self, call: &Call) -> Result<Action, CallError> {
         let (addr, _) = address_destination(call)?;
         if addr == 0 {
@@ -194,7 +195,7 @@ impl Engine {
     }
 }
 
-/// Gives the program the visible form of the address that the kernel returned.
+/// Translates the address that the kernel returned, and copies it to the program's buffer.
 fn return_address(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if result < 0 {
         return Ok(result);

@@ -14,7 +14,7 @@ use nix::unistd::{AccessFlags, access};
 use super::lookup::Entry;
 use super::{FileSystem, Layer, MountKind, ResolvedPath, errno, path_contains};
 
-/// What a system call is about to do with a path.
+/// The operation that a system call is about to perform on a path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
     Read,
@@ -186,7 +186,8 @@ impl FileSystem {
 fn copy_content(original: &Path, target: &Path) -> io::Result<File> {
     let mut source = match File::open(original) {
         Ok(source) => source,
-        // Another user's log file must not keep a server from starting, so the node gets an empty file in its place.
+        // An unreadable file, such as another user's log, must not prevent a server from starting. The node gets an
+        // empty file instead.
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => return File::create_new(target),
         Err(error) => return Err(error),
     };
@@ -199,7 +200,8 @@ fn copy_content(original: &Path, target: &Path) -> io::Result<File> {
     Ok(copy)
 }
 
-/// Packages install data directories such as `/var/lib/redis` for another user. The node gets an empty directory in their place.
+/// Returns whether this is a host directory that the user cannot read. Packages install data directories such as
+/// `/var/lib/redis` for another user, so the node gets an empty directory instead.
 fn is_unreadable_host_directory(file: &ResolvedPath) -> bool {
     file.entry.layer == Layer::Host
         && file.entry.is_directory()

@@ -14,7 +14,7 @@ use super::{FileSystem, Layer, Mount, MountKind, NODE_DIR, SYSTEM_DIR, path_cont
 pub(crate) struct Entry {
     /// `None` if the file does not exist.
     pub(super) file_type: Option<FileType>,
-    /// For a missing file, this is a layer in which the kernel fails to find it too.
+    /// For a missing file, this is a layer in which the kernel's lookup also fails.
     pub(super) layer: Layer,
     /// Whether this is a private directory in which the entries of a host directory are also visible.
     pub(super) is_merged: bool,

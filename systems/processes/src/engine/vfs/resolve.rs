@@ -15,12 +15,12 @@ use crate::program::PROJECT_DIRECTORY;
 /// The maximum number of symbolic links in one path, as in Linux.
 const MAX_LINKS: u32 = 40;
 
-/// The thread that resolves a path, which decides what `/proc` contains.
+/// The thread that resolves a path. The contents of `/proc` depend on this thread.
 #[derive(Clone, Copy)]
 pub(crate) struct Caller<'a> {
     pub(crate) pid: Pid,
     pub(crate) tid: Pid,
-    /// Returns the real id of the node's thread that programs know by this number.
+    /// Maps a virtual thread ID on this node to the thread's ID on the host.
     pub(crate) host_id: &'a dyn Fn(i32) -> Option<Pid>,
 }
 
@@ -80,6 +80,7 @@ impl ResolvedPath {
     }
 }
 
+/// The state of a path resolution in progress.
 struct Walk<'a> {
     files: &'a FileSystem,
     caller: Caller<'a>,
@@ -222,8 +223,8 @@ impl Walk<'_> {
         entry
     }
 
-    /// Handles a path that starts like [`PROJECT_DIRECTORY`]. The parents of that path lead to the parents of the project directory, so
-    /// that `../lib` is found even by programs that remove `..` from a path without asking the kernel.
+    /// Handles a path that starts with a prefix of [`PROJECT_DIRECTORY`]. The parents of that path map to the parents
+    /// of the project directory, so `../lib` resolves even in programs that remove `..` from a path lexically.
     fn enter_project(&mut self, name: &OsStr) -> bool {
         let mut components = PROJECT_DIRECTORY[1..].split('/').peekable();
         let Some(project) = &self.files.project else { return false };
@@ -253,7 +254,8 @@ impl Walk<'_> {
         true
     }
 
-    /// Translates a process or thread number in `/proc`. Processes of the host and of other nodes do not exist.
+    /// Translates a virtual process or thread ID in `/proc` to the host's ID. Processes of the host and of other nodes
+    /// appear not to exist.
     fn translate_proc_id(&mut self, name: OsString) -> OsString {
         let lists_ids = self.logical.as_os_str() == "/proc"
             || path_contains(Path::new("/proc"), &self.logical) && self.logical.ends_with("task");

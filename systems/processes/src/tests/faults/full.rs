@@ -1,4 +1,4 @@
-//! A full disk: what takes new room fails, and what has its room does not.
+//! Tests a full disk. Writes that need new space fail, and writes to allocated space succeed.
 
 use std::fs;
 use std::time::Duration;

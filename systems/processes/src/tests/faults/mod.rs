@@ -1,4 +1,4 @@
-//! Crashes, loss of power, pauses and wrong clocks.
+//! Tests crashes, power loss, pauses and clock skew.
 
 mod full;
 mod power;
@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::{find_program, single_node_engine};
 use crate::{DiskFault, DiskUse, Engine, Event, NodeId, Program};
 
-/// Runs a node until `until`.
+/// Runs the engine until virtual time `until`, and returns all events.
 fn run_until(engine: &mut Engine, until: Duration) -> Vec<Event> {
     let mut events = Vec::new();
     loop {
@@ -22,7 +22,7 @@ fn run_until(engine: &mut Engine, until: Duration) -> Vec<Event> {
     }
 }
 
-/// A node on which this script runs.
+/// Starts a Python script on a single-node cluster.
 fn start_script(script: &str) -> (tempfile::TempDir, Engine, NodeId) {
     let python = find_program("python3");
     let (dir, mut engine, node) = single_node_engine(1);
@@ -60,7 +60,7 @@ fn flip_bit_changes_one_bit_and_replace_disk_keeps_only_the_log() {
     let (_dir, mut engine, node) = start_script(WRITE_SCRIPT);
     run_until(&mut engine, Duration::from_secs(1));
     engine.kill(node).unwrap();
-    // 12 bytes in the first file, and 6 in the second
+    // The first file has 12 bytes and the second file has 6.
     assert!(engine.flip_bit(node, 999, 0).unwrap());
     let read = |name| fs::read_to_string(engine.node_dir(node).join(name)).unwrap();
     assert_eq!((read("f"), read("never")), ("FIrst second".into(), "syncee".into()));

@@ -1,4 +1,5 @@
-//! What a loss of power leaves: all that `fsync(2)` promises, and of the rest only what the seed says.
+//! Tests which data survives a power loss. Everything that `fsync(2)` guarantees must survive, and the seed determines
+//! the outcome for the rest.
 
 use std::fs;
 use std::time::Duration;
@@ -7,13 +8,14 @@ use super::{run_until, start_script};
 use crate::tests::{find_program, single_node_engine};
 use crate::{DiskFault, Program};
 
-/// What `read_script` prints after a loss of power, before which `write_script` ran for a second. `file(name, flags)`
-/// opens one for both of them.
+/// Runs the script `write_script` for one second, cuts the power, and returns the output of the script `read_script`.
+/// Both scripts can open a file with `file(name, flags)`.
 fn run_power_loss(torn_permille: u16, write_script: &str, read_script: &str) -> String {
     run_power_loss_with_faults(torn_permille, &[(1, DiskFault::default())], write_script, read_script)
 }
 
-/// The same with a disk that has these troubles, each from the second before its own on.
+/// Like [`run_power_loss`], but with disk faults. Each entry of `faults` applies from the end of the previous entry
+/// until the given second.
 fn run_power_loss_with_faults(
     torn_permille: u16,
     faults: &[(u64, DiskFault)],
@@ -226,7 +228,7 @@ sync('/var/tmp/folder')";
     assert_after_power_loss(0, write_script, read_script, "[] [] text text");
 }
 
-/// A store that keeps one number: it writes it to a new file, and renames that over the old one.
+/// A script that stores a counter by writing it to a new file and renaming that file over the old file.
 const STORE_SCRIPT: &str = "
 number = 0
 while True:
@@ -240,7 +242,8 @@ while True:
     print(number, flush=True)
     time.sleep(0.0003)";
 
-/// How often the store has lost a number that it had acknowledged, or keeps half a file, in some losses of power.
+/// Runs the store through 16 power losses. Returns the number of cases in which it lost an acknowledged value or left a
+/// partial file.
 fn count_data_losses(store: &str) -> usize {
     let prelude = "import os, time\ndef sync(): os.fsync(os.open('.', os.O_RDONLY))\n";
     let mut loss_count = 0;
@@ -269,7 +272,8 @@ fn a_store_loses_data_only_if_it_omits_a_sync() {
     }
 }
 
-/// A script that adds numbers to a table of `SQLite` in this mode, and tells each when it is there.
+/// A script that inserts numbers into a `SQLite` table and prints each number after its commit. `MODE` is a placeholder
+/// for the journal mode.
 const SQLITE_SCRIPT: &str = "
 import os, sqlite3, time
 numbers = sqlite3.connect('numbers', isolation_level=None)
@@ -345,7 +349,8 @@ fn postgres_commits_survive_power_loss() {
     }
 }
 
-/// Changes names at random, syncs all, says what there is, and changes more.
+/// Python helpers that make random changes to a directory tree and list its contents. `SEED` is a placeholder for the
+/// random seed.
 const RANDOM_CHANGES_PRELUDE: &str = "
 import random
 draw = random.Random(SEED)

@@ -1,4 +1,5 @@
-//! Races between two threads, each with its mended twin: the races show within twenty draws, the twins never fail.
+//! Tests thread interleaving on programs with a race, each of which also has a fixed variant. Each race must appear
+//! within 20 seeds, and the fixed variants must never fail.
 
 use std::path::Path;
 
@@ -6,10 +7,10 @@ use super::linux::build_command_line;
 use super::single_node_engine;
 use crate::{Engine, Event, Program};
 
-/// The most draws that a race may need.
+/// The number of interleaving seeds within which each race must appear.
 const MAX_SEEDS: u64 = 20;
 
-/// What the program prints when its threads run in the order of this draw.
+/// Runs a program with the thread order of this seed, and returns its output. `None` selects the default order.
 fn run_interleaved(program: &Program, seed: Option<u64>) -> String {
     run_interleaved_with_setup(|_| (), program, seed)
 }
@@ -33,7 +34,8 @@ fn run_interleaved_with_setup(setup: impl FnOnce(&Engine), program: &Program, se
     }
 }
 
-/// The program of this source prints "right" in the usual order. In others it does not always if it has a race, and does if it is mended.
+/// Compiles a program and checks its two variants. The racy variant must print "right" in the default order and fail in
+/// some other order. The fixed variant must print "right" in every order.
 fn assert_race_is_found(source: &str) {
     let dir = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/interleave").join(source);

@@ -1,4 +1,4 @@
-//! Storage faults apply to private files wherever they are.
+//! Tests that storage faults apply to a node's private files at any path.
 
 use super::Fixture;
 use crate::{Bounds, DiskFault, Engine, Error, Machine};

@@ -1,4 +1,4 @@
-//! Programs can modify any file, and nobody outside their node notices.
+//! Tests that programs can modify any file without affecting the host or other nodes.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -98,7 +98,7 @@ attempt(write, '/proc/self/oom_score_adj', '1000')";
     assert_eq!(fixture.run(0, script), format!("EACCES\n{kmsg}\nEPERM\nEPERM\nNone\nNone\n"));
 }
 
-/// The engine cannot tell where a deleted file came from, so only Landlock protects its other names.
+/// The engine cannot determine the origin of a deleted file, so only Landlock protects the file's other hard links.
 #[test]
 fn landlock_refuses_a_write_that_the_engine_lets_through() {
     let mut fixture = Fixture::new();

@@ -15,7 +15,7 @@ use tempfile::TempDir;
 use super::{find_program, single_node_engine};
 use crate::{Engine, Machine, NodeId, Program};
 
-/// Two nodes, and a directory of the host that their scripts know as `host`.
+/// A cluster of two nodes, and a host directory that scripts access through the variable `host`.
 struct Fixture {
     engine: Engine,
     nodes: [NodeId; 2],

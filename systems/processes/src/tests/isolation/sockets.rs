@@ -1,4 +1,4 @@
-//! Unix sockets, named pipes, shared memory and signals are private to a node.
+//! Tests that Unix sockets, named pipes, shared memory and signals are private to a node.
 
 use std::io::ErrorKind;
 use std::os::linux::net::SocketAddrExt;
@@ -75,7 +75,7 @@ print(request, sender, sender == client.getsockname(), client.recvfrom(9))";
 fn host_processes_and_shared_memory_are_hidden() {
     let mut fixture = Fixture::new();
     let memory = tempfile::NamedTempFile::new_in("/dev/shm").unwrap();
-    // Signal 0 only tests whether the process exists. The node's own process may have the same number by chance.
+    // Signal 0 only tests whether the process exists. The node's own process may have the same PID by chance.
     let script = format!(
         "pid = {0} if os.getpid() != {0} else 1
 attempt(os.kill, pid, 0); attempt(os.stat, f'/proc/{{pid}}'); attempt(read, '{1}')",

@@ -1,7 +1,8 @@
-//! Programs see what plain Linux shows them: each file beside this one runs once as an ordinary process and twice under the engine.
+//! Compares the engine with plain Linux. Each source file in this directory runs once as an ordinary process and twice
+//! under the engine.
 //!
-//! A program prints words and rounded numbers that are the same on every machine, busy ones too. Its first line says who depends on what
-//! it shows.
+//! Each program prints only words and rounded numbers that are the same on every host, including a busy host. The first
+//! line of each file names the software that depends on the tested behavior.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,10 +12,10 @@ use std::thread;
 use super::{find_program, run_to_exit};
 use crate::{Engine, Program};
 
-/// What a program printed, and its status.
+/// A program's standard output and exit status.
 type ProgramResult = (String, i32);
 
-/// Runs a command to its end, beside engines on other threads.
+/// Runs a command to completion without disturbing engines on other threads.
 fn run_command(command: &mut Command) -> Output {
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     Engine::between_runs(|| command.spawn()).unwrap().wait_with_output().unwrap()
@@ -34,7 +35,7 @@ fn run_under_engine(program: &[PathBuf]) -> ProgramResult {
     (outcome.stdout, outcome.status)
 }
 
-/// What to run for a source file, compiled into `dir` if it is one in C.
+/// Returns the command line that runs a source file. A C file is first compiled into `dir`.
 pub(super) fn build_command_line(source: &Path, dir: &Path) -> Vec<PathBuf> {
     if source.extension().is_some_and(|extension| extension == "py") {
         return vec![find_program("python3"), source.into()];
@@ -51,17 +52,18 @@ pub(super) fn build_command_line(source: &Path, dir: &Path) -> Vec<PathBuf> {
     vec![program]
 }
 
-/// The first line in which both differ, if any does.
+/// Returns the first line that differs between the two results, or both outputs in full if they differ in another way.
+/// Returns `None` if the results are equal.
 fn first_difference(linux: &ProgramResult, engine: &ProgramResult) -> Option<String> {
     let mut lines = linux.0.lines().zip(engine.0.lines()).filter(|(linux, engine)| linux != engine);
     let full_outputs = || Some((linux.0.as_str(), engine.0.as_str())).filter(|_| linux != engine);
     lines.next().or_else(full_outputs).map(|(linux, engine)| format!("Linux: {linux}\nengine: {engine}"))
 }
 
-/// A busy machine may show something else once.
+/// The number of native attempts. On a busy host, a native run occasionally gives a different result.
 const MAX_ATTEMPTS: usize = 3;
 
-/// More would make the machine busy.
+/// The number of programs to compare in parallel. More would overload the host.
 const PARALLELISM: usize = 4;
 
 fn compare(source: &Path) -> Option<String> {

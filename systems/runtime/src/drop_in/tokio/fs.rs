@@ -1,4 +1,6 @@
-//! What services do with `tokio::fs`, on the disk of a simulated node: folders are part of a file's name, and an empty file is none.
+//! A drop-in replacement for the common parts of `tokio::fs`, backed by the disk of a simulated node.
+//!
+//! There are no directories: the whole path is the file name. An empty file is treated as nonexistent.
 
 #![expect(clippy::unused_async, reason = "the functions that these replace are async, so callers await them")]
 
@@ -25,28 +27,28 @@ fn file_name(path: impl AsRef<Path>) -> String {
     path.as_ref().to_string_lossy().into_owned()
 }
 
-/// The content of a file.
+/// Reads an entire file. Fails with `NotFound` if the file is missing or empty.
 pub async fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
     let bytes = current_disk()?.read(&file_name(path)).map_err(to_io_error)?;
     if bytes.is_empty() { Err(io::ErrorKind::NotFound.into()) } else { Ok(bytes) }
 }
 
-/// The text in a file.
+/// Reads an entire file as a UTF-8 string.
 pub async fn read_to_string(path: impl AsRef<Path>) -> io::Result<String> {
     String::from_utf8(read(path).await?).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
 }
 
-/// Replaces the content of a file, not durably.
+/// Replaces the contents of a file without syncing it.
 pub async fn write(path: impl AsRef<Path>, bytes: impl AsRef<[u8]>) -> io::Result<()> {
     File::create(path).await?.append(bytes.as_ref())
 }
 
-/// Folders need not be created.
+/// Does nothing, because the simulated disk has no directories.
 pub async fn create_dir_all(_path: impl AsRef<Path>) -> io::Result<()> {
     Ok(())
 }
 
-/// An open file. It is written at its end.
+/// An open file. All writes append to the end of the file.
 #[derive(Debug)]
 pub struct File {
     disk: Disk,
@@ -55,12 +57,12 @@ pub struct File {
 }
 
 impl File {
-    /// Opens a file to read it.
+    /// Opens a file for reading.
     pub async fn open(path: impl AsRef<Path>) -> io::Result<File> {
         OpenOptions::new().read(true).open(path).await
     }
 
-    /// An empty file in the place of what was there.
+    /// Creates a file, or truncates it if it exists.
     pub async fn create(path: impl AsRef<Path>) -> io::Result<File> {
         OpenOptions::new().write(true).create(true).truncate(true).open(path).await
     }
@@ -69,17 +71,17 @@ impl File {
         self.disk.append(&self.name, bytes).map_err(to_io_error)
     }
 
-    /// Makes what was written durable.
+    /// Makes all previous writes to the file durable.
     pub async fn sync_all(&self) -> io::Result<()> {
         self.disk.sync(&self.name).await.map_err(to_io_error)
     }
 
-    /// The same.
+    /// Equivalent to [`File::sync_all`].
     pub async fn sync_data(&self) -> io::Result<()> {
         self.sync_all().await
     }
 
-    /// Cuts the file back.
+    /// Truncates the file to `size_bytes`.
     pub async fn set_len(&self, size_bytes: u64) -> io::Result<()> {
         let size = usize::try_from(size_bytes).map_err(io::Error::other)?;
         self.disk.truncate(&self.name, size).map_err(to_io_error)
@@ -111,7 +113,7 @@ impl AsyncWrite for File {
     }
 }
 
-/// How a file is opened.
+/// Options that control how a file is opened.
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "mirrors `std::fs::OpenOptions`")]
 pub struct OpenOptions {
@@ -122,41 +124,41 @@ pub struct OpenOptions {
 }
 
 impl OpenOptions {
-    /// None yet.
+    /// Creates a set of options with every flag turned off.
     pub fn new() -> OpenOptions {
         OpenOptions::default()
     }
 
-    /// Every file can be read.
+    /// Does nothing, because every open file is readable.
     pub fn read(&mut self, _read: bool) -> &mut OpenOptions {
         self
     }
 
-    /// To write it.
+    /// Sets whether the file is opened for writing.
     pub fn write(&mut self, write: bool) -> &mut OpenOptions {
         self.write = write;
         self
     }
 
-    /// To write at its end.
+    /// Sets whether the file is opened in append mode.
     pub fn append(&mut self, append: bool) -> &mut OpenOptions {
         self.append = append;
         self
     }
 
-    /// Also if there is none.
+    /// Sets whether the file is created if it does not exist.
     pub fn create(&mut self, create: bool) -> &mut OpenOptions {
         self.create = create;
         self
     }
 
-    /// Without what is in it.
+    /// Sets whether the file is truncated when it is opened.
     pub fn truncate(&mut self, truncate: bool) -> &mut OpenOptions {
         self.truncate = truncate;
         self
     }
 
-    /// Opens it. What would write into the middle of a file is refused.
+    /// Opens the file. Fails with `Unsupported` if writes would overwrite existing data instead of appending.
     pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
         let file = File { disk: current_disk()?, name: file_name(path), read_bytes: 0 };
         if self.truncate {

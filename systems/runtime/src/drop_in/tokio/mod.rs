@@ -1,4 +1,4 @@
-//! `tokio`, with the tasks, sockets and files of a simulated node.
+//! A drop-in replacement for `tokio` that uses the tasks, sockets and files of a simulated node.
 
 pub use ::tokio::*;
 
@@ -7,7 +7,7 @@ pub use super::spawn;
 pub mod fs;
 pub mod net;
 
-/// Tasks of the same process.
+/// Tasks that run on the current simulated node.
 pub mod task {
     use std::future::Future;
     use std::ops::{Deref, DerefMut};
@@ -16,7 +16,7 @@ pub mod task {
 
     pub use crate::drop_in::spawn;
 
-    /// Tasks that are awaited together.
+    /// A collection of tasks that can be awaited together.
     #[derive(Debug)]
     pub struct JoinSet<T>(::tokio::task::JoinSet<T>);
 
@@ -27,18 +27,18 @@ pub mod task {
     }
 
     impl<T: 'static> JoinSet<T> {
-        /// A set without tasks.
+        /// Creates an empty set.
         pub fn new() -> JoinSet<T> {
             JoinSet::default()
         }
 
-        /// Starts a task of the same process.
+        /// Spawns a task on the current simulated node and adds it to the set.
         #[track_caller]
         pub fn spawn(&mut self, task: impl Future<Output = T> + 'static) -> AbortHandle {
             self.0.spawn_local(crate::drop_in::bind_to_current_node(task))
         }
 
-        /// What all tasks return, in the order in which they end.
+        /// Waits for all tasks and returns their results in completion order.
         pub async fn join_all(self) -> Vec<T> {
             self.0.join_all().await
         }

@@ -1,4 +1,4 @@
-//! The sockets of `tokio::net`, on a simulated network.
+//! Drop-in replacements for the TCP sockets of `tokio::net`, on the simulated network.
 
 use std::fmt::{self, Display};
 use std::io;
@@ -14,12 +14,12 @@ pub use ::tokio::net::*;
 use crate::drop_in::current_context;
 use crate::net::{Listener, Stream};
 
-/// How long Linux tries to open a connection.
+/// The time after which Linux gives up on a connection attempt.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(127);
 
-/// Where a socket listens, or what it connects to: `"n2:80"`, `("n2", 80)` or a `SocketAddr`.
+/// An address to bind or connect to, such as `"n2:80"`, `("n2", 80)` or a `SocketAddr`.
 pub trait ToSocketAddrs {
-    /// The address as a text.
+    /// Formats the address as `host:port`.
     fn text(&self) -> String;
 }
 
@@ -46,15 +46,15 @@ fn parse_host_and_port(address: &impl ToSocketAddrs) -> io::Result<(String, u16)
     parts.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, format!("`{text}` is no HOST:PORT")))
 }
 
-/// The halves of a connection.
+/// The read and write halves of a TCP connection.
 pub mod tcp {
-    /// What is read.
+    /// The read half of a connection.
     pub type OwnedReadHalf = ::tokio::io::ReadHalf<super::TcpStream>;
-    /// What is written. The connection ends with the later of both halves.
+    /// The write half of a connection. The connection closes once both halves are dropped.
     pub type OwnedWriteHalf = ::tokio::io::WriteHalf<super::TcpStream>;
 }
 
-/// Takes the connections to a port of the node.
+/// A TCP socket that accepts connections on a port of the current node.
 pub struct TcpListener {
     pub(in crate::drop_in) listener: Listener,
     address: SocketAddr,
@@ -67,14 +67,14 @@ impl fmt::Debug for TcpListener {
 }
 
 impl TcpListener {
-    /// Listens on the port of the address.
+    /// Listens on the port of `address`. The host part is ignored.
     pub async fn bind(address: impl ToSocketAddrs) -> io::Result<TcpListener> {
         let (net, (_, port)) = (current_context()?.net, parse_host_and_port(&address)?);
         let ip = turmoil::lookup(&**net.host());
         Ok(TcpListener { listener: net.listen(port).await?, address: (ip, port).into() })
     }
 
-    /// The next connection, and who opened it.
+    /// Accepts the next connection and returns it with the peer's address.
     pub async fn accept(&self) -> io::Result<(TcpStream, SocketAddr)> {
         let stream = self.listener.accept().await?;
         let (port, peer) = (stream.port(), stream.peer().clone());
@@ -82,13 +82,13 @@ impl TcpListener {
         Ok((TcpStream { stream, local: self.address, peer }, peer))
     }
 
-    /// Where it listens.
+    /// Returns the address that the listener is bound to.
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
         Ok(self.address)
     }
 }
 
-/// A connection.
+/// A TCP connection on the simulated network.
 #[derive(Debug)]
 pub struct TcpStream {
     stream: Stream,
@@ -110,22 +110,22 @@ impl TcpStream {
         Ok(TcpStream { stream, local, peer: (turmoil::lookup(&*host), port).into() })
     }
 
-    /// The simulated network never delays small segments.
+    /// Does nothing, because the simulated network never delays small segments.
     pub fn set_nodelay(&self, _nodelay: bool) -> io::Result<()> {
         Ok(())
     }
 
-    /// The address of this side.
+    /// Returns the local address of the connection.
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
         Ok(self.local)
     }
 
-    /// The address of the other side.
+    /// Returns the remote address of the connection.
     pub fn peer_addr(&self) -> io::Result<SocketAddr> {
         Ok(self.peer)
     }
 
-    /// Both directions, for tasks of their own.
+    /// Splits the stream into a read half and a write half that separate tasks can own.
     pub fn into_split(self) -> (tcp::OwnedReadHalf, tcp::OwnedWriteHalf) {
         ::tokio::io::split(self)
     }

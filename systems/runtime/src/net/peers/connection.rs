@@ -1,5 +1,5 @@
-//! One connection of a link: an outbox whose frames are lost, doubled or damaged one by one, and a reader that hands out what
-//! arrives whole.
+//! A single connection between two peers. The writer applies link faults to each outgoing frame, and the reader returns
+//! the frames that arrive intact.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -17,20 +17,20 @@ use crate::net::conditions::DeliveryOutcome;
 use crate::net::frame::{DecodeResult, HEADER_BYTES, decode_first, encode};
 use crate::node::spawn;
 
-/// How long a frame that is to be overtaken waits for one that overtakes it.
+/// The maximum time that a reordered frame is held back while it waits for a later frame to overtake it.
 const MAX_REORDER_WAIT: Duration = Duration::from_millis(50);
 
-/// Where frames are put to be sent.
+/// The queue of frames to be sent.
 pub(super) type Outbox = mpsc::UnboundedSender<Frame>;
 
-/// The asking side of a connection; clones are the same.
+/// The requesting side of a connection. Clones share the same connection.
 #[derive(Clone, Debug)]
 pub(super) struct Connection {
     outbox: Outbox,
     pending: Arc<PendingRequests>,
 }
 
-/// Who waits for which reply.
+/// The requests that are waiting for a reply, keyed by request ID.
 #[derive(Debug)]
 struct PendingRequests {
     is_closed: AtomicBool,
@@ -39,7 +39,7 @@ struct PendingRequests {
 }
 
 impl Connection {
-    /// Takes over a stream that was just opened, and says hello.
+    /// Takes ownership of a newly opened stream and sends the `hello` frame.
     pub(super) fn open(stream: Stream, hello: Frame) -> Connection {
         let (mut reader, outbox) = split_stream(stream);
         let pending = Arc::new(PendingRequests {
@@ -53,18 +53,18 @@ impl Connection {
             while let Some(Frame::Reply(request_id, reply)) = reader.next().await {
                 let reply_sender = pending.reply_senders.lock().expect("the mutex is not poisoned").remove(&request_id);
                 if let Some(reply_sender) = reply_sender {
-                    // Whoever asked may have given up.
+                    // The requester may have timed out, so a send error is ignored.
                     let _send_result = reply_sender.send(reply);
                 }
             }
-            // Nothing will be answered any more: everybody who waits is notified at once.
+            // No more replies can arrive. Dropping the reply senders fails all pending requests immediately.
             pending.is_closed.store(true, Ordering::Relaxed);
             pending.reply_senders.lock().expect("the mutex is not poisoned").clear();
         });
         connection
     }
 
-    /// Asks, and awaits the reply; `None` if the connection ends first.
+    /// Sends a request and waits for the reply. Returns `None` if the connection closes first.
     pub(super) async fn request(&self, request: Body) -> Option<Body> {
         if !self.is_open() {
             return None;
@@ -76,28 +76,28 @@ impl Connection {
         reply.await.ok()
     }
 
-    /// Sends what has no reply.
+    /// Sends a one-way message.
     pub(super) fn send_one_way(&self, message: Body) {
         self.send(Frame::Tell(message));
     }
 
-    /// Whether it may still carry something.
+    /// Returns `true` if the connection is not known to be closed.
     pub(super) fn is_open(&self) -> bool {
         !self.pending.is_closed.load(Ordering::Relaxed) && !self.outbox.is_closed()
     }
 
-    /// Whether both are the same connection.
+    /// Returns `true` if both handles refer to the same connection.
     pub(super) fn ptr_eq(&self, other: &Connection) -> bool {
         Arc::ptr_eq(&self.pending, &other.pending)
     }
 
     fn send(&self, frame: Frame) {
-        // A connection that has ended loses what is sent: that is what a link promises.
+        // Links do not guarantee delivery, so a frame sent on a closed connection is dropped.
         let _send_result = self.outbox.send(frame);
     }
 }
 
-/// Splits a stream into what reads frames from it and what takes frames to be written to it.
+/// Splits a stream into a frame reader and an outbox, and spawns the task that writes the outbox's frames.
 pub(super) fn split_stream(stream: Stream) -> (Reader, Outbox) {
     let sample_outcome = stream.outcome_sampler();
     let (incoming, outgoing) = tokio::io::split(stream.into_framed());
@@ -106,19 +106,19 @@ pub(super) fn split_stream(stream: Stream) -> (Reader, Outbox) {
     (Reader { incoming, received: BytesMut::new() }, sender)
 }
 
-/// Frames that were sent and are still on their way.
+/// Frames that a link fault is holding back.
 #[derive(Default)]
 struct InFlightFrames {
-    /// To be overtaken by the next one.
+    /// A frame that is held until the next frame overtakes it.
     reordered: Option<Vec<u8>>,
-    /// Late, with the time at which each arrives, the first one last.
+    /// Delayed frames and their arrival times, sorted so that the earliest is last.
     delayed: Vec<(Instant, Vec<u8>)>,
 }
 
-/// What is written next.
+/// The next event for the writer task.
 enum WriterEvent<F> {
     Frame(F),
-    /// What was under way arrives.
+    /// A frame that was held back is now due.
     HeldFrameDue(Vec<u8>),
     Closed,
 }
@@ -140,7 +140,7 @@ impl InFlightFrames {
             (Ok(Some(frame)), _) => WriterEvent::Frame(frame),
             (Ok(None), None) => WriterEvent::Closed,
             (Ok(None), Some(due)) => {
-                // Whoever sent it has given the connection up, and the network does not know that.
+                // The sender has dropped the connection, but frames that are in flight still arrive.
                 tokio::time::sleep_until(due).await;
                 WriterEvent::HeldFrameDue(self.delayed.pop().map(|(_, bytes)| bytes).unwrap_or_default())
             }
@@ -152,7 +152,8 @@ impl InFlightFrames {
     }
 }
 
-/// Writes frames until the connection or its user ends; what the link does is drawn for each.
+/// Writes frames until the connection fails or the outbox is dropped. A link fault is sampled for each frame except
+/// `Hello`.
 async fn write_frames(
     mut outgoing: WriteHalf<Stream>,
     mut frames: mpsc::UnboundedReceiver<Frame>,
@@ -189,16 +190,17 @@ async fn write_frames(
             return;
         }
     }
-    // The other side is notified, if it can be reached at all.
+    // Notify the peer of the shutdown. This can fail if the peer is unreachable.
     let _shutdown_result = outgoing.shutdown().await;
 }
 
-/// The bytes that arrive of a frame.
+/// Returns the bytes that the receiver gets after the frame is duplicated or corrupted.
 fn apply_outcome(mut bytes: Vec<u8>, outcome: DeliveryOutcome) -> Vec<u8> {
     match outcome {
         DeliveryOutcome::Duplicated => bytes.repeat(2),
         DeliveryOutcome::Corrupted(bit_selector) => {
-            // Never the length: a network that loses the place of the next frame has lost the connection.
+            // Corrupt only the body. A corrupted length would hide the next frame's start and break the whole
+            // connection.
             let body = &mut bytes[HEADER_BYTES..];
             let bit = bit_selector as usize % (body.len() * 8);
             body[bit / 8] ^= 1 << (bit % 8);
@@ -219,7 +221,7 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    /// The next frame that arrived whole; `None` when the connection has ended.
+    /// Returns the next intact frame, skipping corrupted frames. Returns `None` when the connection has closed.
     pub(super) async fn next(&mut self) -> Option<Frame> {
         loop {
             match decode_first(&self.received) {

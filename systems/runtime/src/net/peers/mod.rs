@@ -1,7 +1,8 @@
-//! Links between nodes: requests, replies and one-way messages, framed, on connections that are opened again after a failure.
+//! Links between nodes, which carry requests, replies and one-way messages as frames and reconnect after a failure.
 //!
-//! What a link promises: in order while a connection lives, no delivery, perhaps twice. What was damaged on the way is
-//! thrown away, as a checksum makes a network do. Whoever shows another cookie is not talked to.
+//! A link preserves order while its connection is open, unless a fault reorders frames. Frames may be lost or
+//! duplicated. Corrupted frames fail their checksum and are discarded. A peer that presents a different cookie is
+//! rejected.
 
 mod connection;
 
@@ -25,32 +26,33 @@ use crate::net::{Net, Stream};
 use crate::node::{Node, NodeError, PEER_PORT, spawn};
 use connection::{Connection, split_stream};
 
-/// What can be sent to a peer, or back.
+/// A value that can be sent as a request or a reply.
 pub trait Message: Serialize + DeserializeOwned + Send + 'static {}
 
 impl<T: Serialize + DeserializeOwned + Send + 'static> Message for T {}
 
-/// A request or a reply as JSON. Links know no more of it, and so are compiled once for all protocols.
+/// A request or reply as raw JSON. Erasing the type lets the link code be compiled once for all protocols.
 type Body = Box<RawValue>;
 
 fn to_body(message: &impl Message) -> Body {
     to_raw_value(message).expect("the message serializes to JSON")
 }
 
-/// What travels on a link.
+/// A frame on a link between peers.
 #[derive(Debug, Serialize, Deserialize)]
 enum Frame {
-    /// Says who opened the connection, and that it is one of us.
+    /// The first frame on a connection. It identifies the sender, and the cookie proves that the sender belongs to the
+    /// cluster.
     Hello { from: Arc<str>, cookie: Arc<str> },
-    /// A request, and the number that its reply will have.
+    /// A request and its ID.
     Ask(u64, Body),
-    /// A request that nobody awaits the reply of.
+    /// A one-way message, which has no reply.
     Tell(Body),
-    /// The reply to the request of this number.
+    /// The reply to the request with this ID.
     Reply(u64, Body),
 }
 
-/// A node's links to its peers: requests of type `Q`, replies of type `R`. Clones share the links.
+/// A node's links to its peers, with request type `Q` and reply type `R`. Clones share the same links.
 #[derive(Debug)]
 pub struct Peers<Q, R> {
     links: Links,
@@ -65,7 +67,7 @@ struct Links {
     by_peer: Arc<Mutex<BTreeMap<Arc<str>, Link>>>,
 }
 
-/// The connection to one peer, if there is one; whoever opens it keeps the others waiting.
+/// The connection to one peer, if any. The lock is held while connecting, so other senders wait for that connection.
 type Link = Arc<tokio::sync::Mutex<Option<Connection>>>;
 
 impl<Q, R> Clone for Peers<Q, R> {
@@ -75,7 +77,7 @@ impl<Q, R> Clone for Peers<Q, R> {
 }
 
 impl<Q: Message, R: Message> Peers<Q, R> {
-    /// The links of `node`; a connection is opened when it is first needed.
+    /// Creates the links for `node`. Each connection is opened on first use.
     pub fn new(node: &Node) -> Peers<Q, R> {
         let links = Links {
             node_id: node.id.clone(),
@@ -86,9 +88,10 @@ impl<Q: Message, R: Message> Peers<Q, R> {
         Peers { links, protocol: PhantomData }
     }
 
-    /// Asks `peer` and awaits its reply until the deadline.
+    /// Sends a request to `peer` and waits up to `timeout` for the reply.
     ///
-    /// `NotSent` means that the peer can't have seen the request; `Lost`, that it may have, or may yet.
+    /// A `NotSent` error means that the peer cannot have received the request. A `Lost` error means that the peer may
+    /// have received it or may still receive it.
     pub async fn request(&self, peer: &Arc<str>, request: Q, timeout: Duration) -> Result<R, CallError> {
         let request = to_body(&request);
         let reply = self.links.request(peer, request, timeout).await?;
@@ -96,7 +99,7 @@ impl<Q: Message, R: Message> Peers<Q, R> {
             .map_err(|error| CallError::Lost(format!("the reply of {peer} is none: {error}")))
     }
 
-    /// Sends `peer` a message that has no reply; it is lost if no link can be opened within the deadline.
+    /// Sends a one-way message to `peer`. The message is dropped if no connection can be opened within `timeout`.
     pub async fn send_one_way(&self, peer: &Arc<str>, message: Q, timeout: Duration) {
         let message = to_body(&message);
         self.links.send_one_way(peer, message, timeout).await;
@@ -115,7 +118,7 @@ impl Links {
             Ok(Some(reply)) => Ok(reply),
             Ok(None) => Err(CallError::Lost(format!("the link to {peer} broke"))),
             Err(_) => {
-                // A connection that lost a segment is silent for ever: the next request opens a new one.
+                // A connection that lost a segment stalls forever, so the next request must open a new connection.
                 self.discard_connection(peer, &connection).await;
                 Err(CallError::Lost(format!("{peer} did not reply within {timeout:?}")))
             }
@@ -152,8 +155,8 @@ impl Links {
     }
 }
 
-/// Has `request` ask each of these nodes at once. The answers come out as they come in, and then nothing; who has
-/// enough of them may leave, and all are asked all the same.
+/// Calls `request` for all `nodes` concurrently. The returned channel yields responses as they arrive and closes after
+/// the last call finishes. The calls run to completion even if the receiver is dropped.
 pub fn request_all<R: 'static, F: Future<Output = Option<R>> + 'static>(
     nodes: &[Arc<str>],
     request: impl Fn(Arc<str>) -> F,
@@ -170,8 +173,8 @@ pub fn request_all<R: 'static, F: Future<Output = Option<R>> + 'static>(
     responses
 }
 
-/// Serves the peers of `node` until the host is stopped: `handler` gets each request with the name of who asks. Handlers
-/// start in the order in which the requests of a connection arrive, and then run side by side.
+/// Serves requests from the peers of `node` until the host is stopped. `handler` receives the sender's name and the
+/// request. Handlers start in the order in which requests arrive on a connection, and then run concurrently.
 pub async fn serve<Q, R, F, Fut>(node: &Node, handler: F) -> Result<(), NodeError>
 where
     Q: Message,
@@ -190,7 +193,8 @@ where
     }
 }
 
-/// What makes the reply to a peer's request; `None` for what is no request, which is thrown away as if it were damaged.
+/// A type-erased request handler. It returns `None` if the request cannot be deserialized, and the request is then
+/// discarded like a corrupted frame.
 type RawHandler = Box<dyn Fn(Arc<str>, Body) -> Option<LocalBoxFuture<'static, Body>>>;
 
 async fn serve_connection(stream: Stream, cookie: Arc<str>, handler: RawHandler) {
@@ -213,7 +217,7 @@ async fn serve_connection(stream: Stream, cookie: Arc<str>, handler: RawHandler)
         spawn(async move {
             let reply = reply.await;
             if let Some((request_id, replies)) = reply_to {
-                // Whoever asked may have gone.
+                // The requester may have disconnected, so a send error is ignored.
                 let _send_result = replies.send(Frame::Reply(request_id, reply));
             }
         });

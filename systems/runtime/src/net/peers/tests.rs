@@ -1,3 +1,5 @@
+//! Tests for links between peers, including under network faults and process pauses.
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,7 +13,8 @@ use crate::test_cluster::Cluster;
 
 const TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Over HTTP, `n1` is given a number, asks `n2` for its double, and answers with what it heard.
+/// Starts a node that takes a number over HTTP, requests its double from `n2`, and responds with the result of that
+/// request.
 fn start_doubling_node(mut node: Node, n2_cookie: Option<&'static str>) -> NodeFuture {
     Box::pin(async move {
         if let (Some(cookie), "n2") = (n2_cookie, node.id.as_ref()) {
@@ -30,7 +33,7 @@ fn start_doubling_node(mut node: Node, n2_cookie: Option<&'static str>) -> NodeF
     })
 }
 
-/// What `n1` heard when it asked for the doubles of 1 to `count`.
+/// Sends the numbers 1 to `count` to `n1` and returns its responses.
 async fn request_doubles(net: Net, count: u64) -> Vec<String> {
     let mut client = http::Client::new(net, Duration::from_secs(5));
     let n1: Arc<str> = "n1".into();

@@ -1,7 +1,7 @@
-//! A host's disk, as its process sees it: files that are appended to, and that are durable only when they were synced.
+//! A host's disk as seen by its process: append-only files whose contents are durable only after a sync.
 //!
-//! Our own model and not turmoil's file system, because a process crash must keep what only the page cache holds and a
-//! power loss must not, and a fault must be able to say which of the two it is.
+//! This module does not use turmoil's file system, because faults must distinguish a process crash from a power loss. A
+//! crash preserves the page cache, and a power loss does not.
 
 mod simulated;
 
@@ -17,67 +17,73 @@ pub use crate::compat::disk_aliases::*;
 #[doc(hidden)]
 pub use crate::compat::in_node_disk::*;
 
-/// Why a disk did not do what it was asked to.
+/// The error returned by a failed disk operation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DiskError {
-    /// No space is left: nothing was written.
+    /// The disk is full, and nothing was written.
     #[error("no space left on the disk")]
     Full,
-    /// The sync failed: what was appended since the last one may be durable, or gone, and asking again tells nothing.
+    /// The sync failed. Data appended since the last sync may or may not be durable, and retrying does not reveal
+    /// which.
     #[error("the disk failed to sync")]
     SyncFailed,
-    /// Anything that a real disk says.
+    /// Any other error from a real disk.
     #[error("{0}")]
     Other(String),
 }
 
-/// What keeps the bytes: a simulated disk, or a folder of a real one.
+/// The storage backend of a [`Disk`]: either a simulated disk or a directory on a real disk.
 #[doc(hidden)]
 pub trait Medium: Send + Sync + std::fmt::Debug {
     /// Appends to a file, which is created if it does not exist.
     fn append(&self, name: &str, bytes: &[u8]) -> Result<(), DiskError>;
-    /// Makes all that was appended to a file before the call durable.
+    /// Makes all data that was appended to the file before this call durable.
     fn sync<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<(), DiskError>>;
-    /// The content of a file; empty if there is none. An `Err` is no empty file: who can't read must not start from nothing.
+    /// Returns the contents of a file, or an empty vector if the file does not exist. Callers must not treat an error
+    /// as an empty file.
     fn read(&self, name: &str) -> Result<Vec<u8>, DiskError>;
-    /// Cuts a file back to its first `length_bytes`, durably.
+    /// Durably truncates a file to `length_bytes`.
     fn truncate(&self, name: &str, length_bytes: usize) -> Result<(), DiskError>;
-    /// Puts `bytes` in the place of a file's whole content, durably: after a power loss it is the old or the new.
+    /// Atomically and durably replaces the contents of a file. After a power loss, the file has either the old or the
+    /// new contents.
     fn replace(&self, name: &str, bytes: &[u8]) -> Result<(), DiskError>;
 }
 
-/// The disk of one host; clones are the same disk.
+/// The disk of one host. Clones refer to the same disk.
 #[derive(Clone, Debug)]
 pub struct Disk(Arc<dyn Medium>);
 
 impl Disk {
-    /// A disk on this medium.
+    /// Creates a disk backed by `medium`.
     #[doc(hidden)]
     pub fn new(medium: Arc<dyn Medium>) -> Disk {
         Disk(medium)
     }
 
-    /// Appends to a file, which is created if it does not exist. Not durable before [`Disk::sync`].
+    /// Appends to a file, creating it if it does not exist. The data is not durable until [`Disk::sync`] completes.
     pub fn append(&self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
         self.0.append(name, bytes)
     }
 
-    /// Makes all that was appended to a file before the call durable; that takes as long as the disk takes.
+    /// Makes all data that was appended to the file before this call durable. This takes as long as the disk's sync
+    /// latency.
     pub async fn sync(&self, name: &str) -> Result<(), DiskError> {
         self.0.sync(name).await
     }
 
-    /// The content of a file; empty if there is none. An `Err` is no empty file: who can't read must not start from nothing.
+    /// Returns the contents of a file, or an empty vector if the file does not exist. Callers must not treat an error
+    /// as an empty file.
     pub fn read(&self, name: &str) -> Result<Vec<u8>, DiskError> {
         self.0.read(name)
     }
 
-    /// Cuts a file back to its first `length_bytes`, and makes these durable.
+    /// Truncates a file to `length_bytes` and makes the remaining data durable.
     pub fn truncate(&self, name: &str, length_bytes: usize) -> Result<(), DiskError> {
         self.0.truncate(name, length_bytes)
     }
 
-    /// Puts `bytes` in the place of a file's whole content, durably: after a power loss it is the old or the new.
+    /// Atomically and durably replaces the contents of a file. After a power loss, the file has either the old or the
+    /// new contents.
     pub fn replace(&self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
         self.0.replace(name, bytes)
     }

@@ -1,4 +1,4 @@
-//! The simulated disk: what its machine's process appended, and how much of that a power loss would leave.
+//! A simulated disk that tracks which appended bytes would survive a power loss.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -9,24 +9,25 @@ use futures::future::BoxFuture;
 
 use super::{Disk, DiskError, Medium};
 
-/// What is wrong with a disk; all of it together can be.
+/// The faults that are active on a disk. Any combination is allowed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[doc(hidden)]
 pub struct DiskFault {
-    /// Nothing can be appended.
+    /// The disk is full, so appends fail.
     pub full: bool,
-    /// No sync succeeds. What was appended stays in the page cache, and the next sync that succeeds makes it durable: some
-    /// real file systems are less kind (Rebello et al. 2020).
+    /// Every sync fails. Appended data stays in the page cache, and the next successful sync makes it durable. Some
+    /// real file systems lose the data instead (Rebello et al. 2020).
     pub sync_fails: bool,
-    /// A sync says that it succeeded, and did nothing.
+    /// Syncs report success without making any data durable.
     pub sync_lies: bool,
-    /// A power loss leaves some of the bytes that were not synced: the first so many of a thousand.
+    /// The fraction of unsynced data that survives a power loss, in thousandths. The surviving data is a prefix of the
+    /// unsynced data.
     pub torn_permille: u16,
-    /// How much longer a sync takes.
+    /// The additional latency of each sync.
     pub sync_delay: Duration,
 }
 
-/// The disk of one simulated machine, which outlives its processes; clones are the same.
+/// The disk of one simulated machine, which persists across process restarts. Clones refer to the same disk.
 #[derive(Clone, Debug, Default)]
 #[doc(hidden)]
 pub struct SimulatedDisk(Arc<Mutex<DiskState>>);
@@ -34,12 +35,12 @@ pub struct SimulatedDisk(Arc<Mutex<DiskState>>);
 #[derive(Debug, Default)]
 struct DiskState {
     files: BTreeMap<String, File>,
-    /// How long a sync takes when nothing is wrong.
+    /// The duration of a sync when no fault is active.
     sync_latency: Duration,
     fault: DiskFault,
-    /// How many syncs have begun and not ended.
+    /// The number of syncs in progress.
     active_syncs: u32,
-    /// How many requests met with trouble.
+    /// The number of operations that a fault has affected.
     faulted_ops: u64,
 }
 
@@ -50,19 +51,19 @@ struct File {
 }
 
 impl SimulatedDisk {
-    /// A disk on which a sync takes this long, as it does on every real one: who answers before the sync has ended can be
-    /// caught by a power loss.
+    /// Creates a disk on which each sync takes `sync_latency`. With a nonzero latency, a power loss can expose a node
+    /// that responds before its sync completes.
     pub fn with_sync_latency(sync_latency: Duration) -> SimulatedDisk {
         SimulatedDisk(Arc::new(Mutex::new(DiskState { sync_latency, ..DiskState::default() })))
     }
 
-    /// The disk that a process on this machine sees.
+    /// Returns the [`Disk`] handle for a process on this machine.
     pub fn disk(&self) -> Disk {
         Disk::new(Arc::new(self.clone()))
     }
 
-    /// Does what a power loss does: every file is cut back to its last sync, and to the torn rest of what came after.
-    /// Returns how many bytes are gone.
+    /// Simulates a power loss by discarding the unsynced data of every file, except for any torn prefix. Returns the
+    /// number of bytes lost.
     pub fn lose_unsynced(&self) -> usize {
         let mut state = self.lock_state();
         let torn_permille = usize::from(state.fault.torn_permille);
@@ -77,12 +78,13 @@ impl SimulatedDisk {
         lost_bytes
     }
 
-    /// Replaces the disk by an empty one. Returns how many bytes are gone.
+    /// Deletes all files. Returns the number of bytes lost.
     pub fn wipe(&self) -> usize {
         std::mem::take(&mut self.lock_state().files).values().map(|file| file.bytes.len()).sum()
     }
 
-    /// Flips one bit of what the disk holds, at this thousandth of all its bytes; `false` if it holds nothing.
+    /// Flips one bit in the byte that is `at_permille` thousandths of the way through all stored data. Returns `false`
+    /// if the disk is empty.
     pub fn flip_bit(&self, at_permille: u16, bit: u8) -> bool {
         let mut state = self.lock_state();
         let total_bytes: usize = state.files.values().map(|file| file.bytes.len()).sum();
@@ -97,29 +99,30 @@ impl SimulatedDisk {
         false
     }
 
-    /// Whether its process is in the middle of a sync.
+    /// Returns `true` if a sync is in progress.
     pub fn is_syncing(&self) -> bool {
         self.lock_state().active_syncs > 0
     }
 
-    /// How many writes and syncs met with trouble since the last call.
+    /// Returns the number of writes and syncs that a fault has affected since the last call.
     pub fn take_faulted_op_count(&self) -> u64 {
         std::mem::take(&mut self.lock_state().faulted_ops)
     }
 
-    /// Stands for the real files of a program: so many more of its requests met with trouble, and a sync is under way or not.
+    /// Mirrors the state of a real program's files. Adds `faulted_ops` to the count of faulted operations, and sets
+    /// whether a sync is in progress.
     pub fn mirror_real_disk(&self, faulted_ops: u64, is_syncing: bool) {
         let mut state = self.lock_state();
         state.faulted_ops += faulted_ops;
         state.active_syncs = u32::from(is_syncing);
     }
 
-    /// Sets what is wrong with the disk from now on.
+    /// Replaces the disk's active faults.
     pub fn set_fault(&self, trouble: DiskFault) {
         self.lock_state().fault = trouble;
     }
 
-    /// What is wrong with the disk now.
+    /// Returns the disk's active faults.
     pub fn current_fault(&self) -> DiskFault {
         self.lock_state().fault
     }
@@ -130,7 +133,8 @@ impl SimulatedDisk {
 }
 
 impl DiskState {
-    /// How long a sync takes that begins now, and how much of the file it is for. If nothing is to be written, it takes no time.
+    /// Starts a sync, and returns its duration and the file length that it covers. A sync takes no time if there is no
+    /// unsynced data.
     fn begin_sync(&mut self, name: &str) -> (Duration, usize) {
         let Some(file) = self.files.get(name) else { return (Duration::ZERO, 0) };
         let appended_bytes = file.bytes.len();
@@ -150,14 +154,15 @@ impl DiskState {
         if let Some(file) = self.files.get_mut(name)
             && !sync_lies
         {
-            // what was cut off or replaced meanwhile was made durable with that
+            // The file may have been truncated or replaced during the sync. Both operations make the file durable
+            // themselves.
             file.synced_bytes = file.synced_bytes.max(appended_bytes.min(file.bytes.len()));
         }
         Ok(())
     }
 }
 
-/// A sync that has begun; it ends with this, and so with the process that waits for it.
+/// Counts a sync as in progress until the guard is dropped, which also happens when the waiting process crashes.
 struct SyncGuard<'a>(&'a SimulatedDisk);
 
 impl SyncGuard<'_> {

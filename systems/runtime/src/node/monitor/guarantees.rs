@@ -1,19 +1,22 @@
-//! What nodes promise of anything: all say the same of it, and who told another that it has it has it after a restart, too.
+//! General-purpose invariants: all nodes agree on an item's value, and state that a node acknowledged to another node
+//! survives a restart.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{Invariant, InvariantMonitor, Observation};
 
-/// What nodes have on their disks because they said so to others: for each node and kind, by its name, a rank that never falls.
+/// The state that each node has acknowledged as durable. For each node, kind and key, it stores a version that never
+/// decreases.
 #[derive(Debug, Default)]
 pub(super) struct AcknowledgedState(BTreeMap<(Arc<str>, &'static str), BTreeMap<String, AcknowledgedVersion>>);
 
-/// The highest rank in which a thing was relied on, and when that was first said.
+/// The highest acknowledged version of an item, and the first observation of that version.
 type AcknowledgedVersion = ((u64, u64), Observation);
 
 impl InvariantMonitor {
-    /// `node` says this of something on which all nodes must agree.
+    /// Records the value that `node` reports for an item on which all nodes must agree. `kind` is the item's kind, and
+    /// `key` is its key.
     pub fn check_agreement(&self, node: &Arc<str>, kind: &'static str, key: String, value: &str) {
         let mut state = self.state();
         let invariant = Invariant::Agreed(kind, key);
@@ -25,7 +28,7 @@ impl InvariantMonitor {
         }
     }
 
-    /// Another node heard from `node` that it has this on its disk, in this rank or a higher one.
+    /// Records that `node` acknowledged to another node that an item is durable at version `version` or higher.
     pub fn record_acknowledged(&self, node: &Arc<str>, kind: &'static str, key: &str, version: (u64, u64)) {
         let mut state = self.state();
         let acknowledged = state.acknowledged.0.entry((node.clone(), kind)).or_default();
@@ -34,8 +37,8 @@ impl InvariantMonitor {
         }
     }
 
-    /// `node` starts, and has each thing of this kind on its disk in the rank that `recovered_version` says; `None` if
-    /// it does not have it.
+    /// Checks that the restarted `node` still has every acknowledged item of this kind. `recovered_version` returns the
+    /// recovered version for a key, or `None` if the item is missing.
     pub fn check_recovered(
         &self,
         node: &Arc<str>,

@@ -1,4 +1,5 @@
-//! What a replicated log promises: a committed entry stays in every log that has it, and every later leader has it.
+//! The invariants of a replicated log: a committed entry is never removed from a log that contains it, and every later
+//! leader has it.
 //!
 //! Source: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX ATC 2014, figure 3.
 
@@ -7,27 +8,25 @@ use std::sync::Arc;
 
 use super::{Invariant, InvariantMonitor, Observation};
 
-/// What is known to be committed.
+/// The log entries that are known to be committed.
 #[derive(Debug, Default)]
 pub(super) struct CommittedEntries {
-    /// For each index the term in which it was committed at the latest: that of the node that said so first. A leader of an earlier
-    /// term need not have the entry, and may say late that it leads.
+    /// For each index, the term of the first node that reported the commit. The entry was committed in that term or
+    /// earlier. A leader from an earlier term need not have the entry, and may report its leadership late.
     commit_terms: BTreeMap<u64, u64>,
-    /// Up to which index the log of each node has been seen to hold what is committed.
+    /// For each node, the highest committed index that its log is known to contain.
     stored_index_by_node: BTreeMap<Arc<str>, u64>,
 }
 
 impl InvariantMonitor {
-    /// `node`, now in term `current_term`, says that the entry at `index` of the log that all nodes share is that of
-    /// `term`, for good.
+    /// Records that `node`, whose current term is `current_term`, committed an entry from `term` at `index`.
     pub fn record_commit_in_term(&self, node: &Arc<str>, index: u64, term: u64, current_term: u64) {
         self.record_commit(node, index, term);
         self.state().log.commit_terms.entry(index).or_insert(current_term);
     }
 
-    /// `node`, now in term `now`, has this log on its disk: the term of the entry at each index up to `last_index`.
-    /// What of it was committed
-    /// is there for good, in its next incarnations, too.
+    /// Checks that the durable log of `node` has not lost a committed entry, even across restarts. `now` is the node's
+    /// current term, `last_index` is its last log index, and `term_at` returns the term of the entry at an index.
     pub fn check_log(&self, node: &Arc<str>, now: u64, last_index: u64, term_at: impl Fn(u64) -> Option<u64>) {
         let mut state = self.state();
         let highest_committed = state.log.commit_terms.last_key_value().map_or(0, |(index, _)| *index);
@@ -41,7 +40,7 @@ impl InvariantMonitor {
             return;
         }
         let common_index = highest_committed.min(last_index);
-        // A leader of an earlier term than that in which it was committed may still take it out.
+        // A leader whose term is earlier than the commit term may still overwrite the entry.
         let is_permanent = state.log.commit_terms.get(&common_index).is_some_and(|commit_term| now >= *commit_term);
         if common_index > stored_index
             && is_permanent
@@ -51,7 +50,7 @@ impl InvariantMonitor {
         }
     }
 
-    /// `node` leads in `term`, with this log.
+    /// Checks that `node`, the leader of `term`, has the last entry that was committed in an earlier term.
     pub fn check_leader_log(&self, node: &Arc<str>, term: u64, term_at: impl Fn(u64) -> Option<u64>) {
         let mut state = self.state();
         let Some((&index, _)) = state.log.commit_terms.iter().rev().find(|(_, commit_term)| **commit_term < term)
@@ -73,7 +72,8 @@ mod tests {
         move |index| terms.get(usize::try_from(index).ok()?.checked_sub(1)?).copied()
     }
 
-    /// The violations of nodes `a` and `b` that have committed entries of terms 1, 1 and 2, the last one in term 3.
+    /// Commits entries from terms 1, 1 and 2 on node `a`, the last in term 3. Then calls `action` with node `b` and
+    /// returns the violated invariants.
     fn violations_after(action: impl Fn(&InvariantMonitor, &Arc<str>)) -> Vec<Invariant> {
         let (monitor, [a, b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
         for (index, term, current_term) in [(1, 1, 1), (2, 1, 1), (3, 2, 3)] {

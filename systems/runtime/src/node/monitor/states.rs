@@ -1,5 +1,5 @@
-//! What nodes say of themselves as the run goes on: which role each has, and what it holds under a key. It is for whoever steps through
-//! the run; nothing is judged by it, and a run's digest leaves it out.
+//! Records each node's role and stored values over time, for stepping through a run. These states do not affect the
+//! verdict or the digest.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,41 +10,41 @@ use crate::annotations::{Annotations, Role};
 pub use crate::compat::in_node_monitor_states::*;
 use crate::net::message_log;
 
-/// A change of what a node says of itself.
+/// A change in the state that a node reports.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeState {
-    /// Since when.
+    /// The simulated time of the change.
     pub at: Duration,
-    /// Which node.
+    /// The node whose state changed.
     pub node: Arc<str>,
-    /// What it says.
+    /// The change.
     pub says: StateChange,
 }
 
-/// What a node says of itself.
+/// The kinds of state change that a node can report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StateChange {
-    /// Its process ended or begins: it has no role, and holds nothing until it says so.
+    /// The node's process stopped or is starting. The node has no role and no values until it reports them.
     Nothing,
-    /// Its role, and the term or epoch in which it has it.
+    /// The node's role, including the term or epoch.
     Role(String),
-    /// What it holds under a key; `None` if it holds nothing there any more.
+    /// A key and the value that the node stores under it, or `None` if the key was removed.
     Holds(String, Option<String>),
 }
 
 impl InvariantMonitor {
-    /// `node` has this role: `follower, term 3`.
+    /// Records the role of `node` as text, such as `follower, term 3`.
     pub fn record_role(&self, node: &Arc<str>, role: impl Into<String>) {
         self.record_change(node, StateChange::Role(role.into()));
     }
 
-    /// `node` holds this under `key`, in words; `None` if it holds nothing there any more.
+    /// Records a description of the value that `node` stores under `key`, or `None` if the key was removed.
     pub fn record_value(&self, node: &Arc<str>, key: impl Into<String>, value: Option<String>) {
         self.record_change(node, StateChange::Holds(key.into(), value));
     }
 
-    /// The process of `node` ended, or begins: it does not lead, and whatever it held in memory is gone. Whoever stops a host may ask
-    /// before it has a clock, so that the time is that of the last word of anybody.
+    /// Records that the process of `node` stopped or is starting, which clears its leadership and its in-memory state.
+    /// The simulated clock may be unavailable to the caller, so the change uses the time of the last recorded state.
     pub fn record_process_reset(&self, node: &Arc<str>) {
         self.record_follower(node);
         let states = &mut self.state().states;
@@ -52,7 +52,7 @@ impl InvariantMonitor {
         states.push(NodeState { at, node: node.clone(), says: StateChange::Nothing });
     }
 
-    /// All that nodes said, in order.
+    /// Removes and returns all recorded state changes, in order.
     #[doc(hidden)]
     pub fn take_states(&self) -> Vec<NodeState> {
         std::mem::take(&mut self.state().states)
@@ -81,7 +81,7 @@ impl InvariantMonitor {
     }
 }
 
-/// Where one node says what it holds; clones are the same.
+/// A handle through which one node reports its state. Clones write to the same monitor.
 #[derive(Clone, Debug, Default)]
 #[doc(hidden)]
 pub struct StateLog {

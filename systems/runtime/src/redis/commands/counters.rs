@@ -1,4 +1,4 @@
-//! Strings that are numbers: redirect counts.
+//! Redis commands for integer strings, which the shortener uses for redirect counts.
 
 use bytes::Bytes;
 
@@ -22,7 +22,8 @@ pub(super) fn decrby(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     increment(keyspace, &args[0], delta.checked_neg().ok_or(CommandError::DECREMENT_OVERFLOW)?)
 }
 
-/// Not through `edit`: a refused increment of a missing key must not leave an empty string.
+/// Adds `delta` to the integer at `key`. This avoids `edit`, because a failed increment of a missing key must not
+/// create an empty string.
 fn increment(keyspace: &mut Keyspace, key: &Bytes, delta: i64) -> CommandResult {
     let old_value = match keyspace.read::<Text>(key)? {
         Some(text) => parse_integer(text).ok_or(CommandError::NOT_AN_INTEGER)?,

@@ -1,4 +1,4 @@
-//! Hashes: fields and their values under one key.
+//! Redis commands for hashes, which store field-value pairs under one key.
 
 use bytes::Bytes;
 
@@ -13,7 +13,7 @@ pub(super) fn hmset(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     set_fields(keyspace, args, "hmset").map(|_| Reply::OK)
 }
 
-/// How many fields are new. The key is touched even when every field keeps its value.
+/// Sets the given fields and returns the number of new fields. The key counts as modified even if no value changes.
 fn set_fields(keyspace: &mut Keyspace, args: &[Bytes], command_name: &str) -> Result<usize, CommandError> {
     let (pairs, []) = args[1..].as_chunks::<2>() else {
         return Err(CommandError::wrong_arity(command_name));

@@ -1,4 +1,4 @@
-//! Keys, whatever they hold.
+//! Redis commands that work on keys of any type.
 
 use bytes::Bytes;
 
@@ -10,7 +10,7 @@ pub(super) fn del(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     Ok(Reply::from_count(args.iter().filter(|key| keyspace.remove(key).is_some()).count()))
 }
 
-/// A key that is named twice counts twice.
+/// Counts the given keys that exist. A key that is listed twice is counted twice.
 pub(super) fn exists(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     Ok(Reply::from_count(args.iter().filter(|key| keyspace.contains(key)).count()))
 }
@@ -23,7 +23,7 @@ pub(super) fn keys(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     Ok(Reply::bulk_array(keyspace.keys().filter(|key| glob::matches(&args[0], key)).cloned()))
 }
 
-/// A key renamed to itself is not touched.
+/// Renames a key. Renaming a key to itself does not count as a modification.
 pub(super) fn rename(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     if !keyspace.contains(&args[0]) {
         return Err(CommandError::NO_SUCH_KEY);

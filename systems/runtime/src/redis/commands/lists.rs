@@ -1,4 +1,4 @@
-//! Lists.
+//! Redis commands for lists.
 
 use bytes::Bytes;
 
@@ -32,7 +32,7 @@ pub(super) fn rpop(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
 
 type Pop = fn(&mut List) -> Option<Bytes>;
 
-/// With a count the answer is an array, and the null array for a missing key.
+/// Implements `LPOP` and `RPOP`. With a count argument, the reply is an array, or the null array if the key is missing.
 fn pop(keyspace: &mut Keyspace, args: &[Bytes], command_name: &str, pop: Pop) -> CommandResult {
     let count = match args {
         [_] => None,
@@ -54,7 +54,7 @@ fn pop(keyspace: &mut Keyspace, args: &[Bytes], command_name: &str, pop: Pop) ->
     })
 }
 
-/// From the first index to the last, both included; a negative one counts from the end.
+/// Returns the elements from the first index to the last index, inclusive. A negative index counts from the end.
 pub(super) fn lrange(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     let first = parse_integer(&args[1]).ok_or(CommandError::NOT_AN_INTEGER)?;
     let last = parse_integer(&args[2]).ok_or(CommandError::NOT_AN_INTEGER)?;

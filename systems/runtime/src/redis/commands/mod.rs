@@ -1,6 +1,8 @@
-//! The commands that touch only data, one file a kind of value, and the table that names them.
+//! The Redis commands that operate only on data, with one module per value type, and the table that maps names to
+//! commands.
 //!
-//! The ones that touch the connection (`MULTI`, `WATCH`, `SELECT`, …) are the engine's.
+//! Commands that affect the connection, such as `MULTI`, `WATCH` and `SELECT`, are handled in the `connection` and
+//! `engine` modules.
 
 mod counters;
 mod hashes;
@@ -14,16 +16,16 @@ use bytes::Bytes;
 use super::keyspace::Keyspace;
 use super::reply::CommandResult;
 
-/// A command on data: its arguments, its own name not among them, and the data.
+/// The implementation of a data command. The arguments exclude the command name.
 pub(super) type Handler = fn(&mut Keyspace, &[Bytes]) -> CommandResult;
 
-/// A row of the table.
+/// An entry in the command table.
 pub(super) struct Command {
-    /// In lower case, as Redis names it in its errors.
+    /// The command name in lowercase, as it appears in Redis error messages.
     pub(super) name: &'static str,
-    /// The least number of arguments, the name not counted.
+    /// The minimum number of arguments, excluding the command name.
     pub(super) min_args: usize,
-    /// The most.
+    /// The maximum number of arguments, excluding the command name.
     pub(super) max_args: usize,
     pub(super) handler: Handler,
 }
@@ -34,8 +36,9 @@ const fn command(name: &'static str, min_args: usize, max_args: usize, handler: 
     Command { name, min_args, max_args, handler }
 }
 
-/// Bounds as in Redis's own table, which is checked before a command is queued. What a command
-/// checks itself (`HSET` wants pairs) shows only when it runs, inside a transaction at `EXEC`.
+/// The command table, sorted by name for binary search. As in Redis, these argument counts are checked before a command
+/// is queued. Other checks, such as `HSET` requiring pairs, happen when the command runs, which in a transaction is at
+/// `EXEC`.
 const COMMANDS: &[Command] = &[
     command("append", 2, 2, strings::append),
     command("dbsize", 0, 0, keys::dbsize),
@@ -85,7 +88,7 @@ const COMMANDS: &[Command] = &[
     command("unlink", 1, UNBOUNDED, keys::del),
 ];
 
-/// The command of that name in lower case.
+/// Looks up a command by its lowercase name.
 pub(super) fn find(name: &str) -> Option<&'static Command> {
     let search_result = COMMANDS.binary_search_by(|command| command.name.cmp(name));
     search_result.ok().map(|index| &COMMANDS[index])

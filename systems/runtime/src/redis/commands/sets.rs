@@ -1,4 +1,4 @@
-//! Sets.
+//! Redis commands for sets.
 
 use bytes::Bytes;
 

@@ -1,4 +1,4 @@
-//! Strings: the value of a link is one.
+//! Redis commands for strings, which the shortener uses to store links.
 
 use bytes::{Bytes, BytesMut};
 
@@ -70,7 +70,7 @@ pub(super) fn setnx(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     Ok(Reply::from_bool(is_missing))
 }
 
-/// A key of another kind reads as missing here: `MGET` never fails.
+/// Returns the value of each key. A key of another type reads as missing, because `MGET` never fails.
 pub(super) fn mget(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     let read_key = |key| Reply::bulk_or_null(keyspace.read::<Text>(key).ok().flatten().cloned());
     Ok(Reply::Array(args.iter().map(read_key).collect()))

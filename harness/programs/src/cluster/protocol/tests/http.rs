@@ -1,4 +1,4 @@
-//! HTTP requests, statuses, bodies and content codings.
+//! Tests for building HTTP requests and for interpreting status codes, bodies and content encodings.
 
 use std::io::Read;
 
@@ -17,6 +17,7 @@ fn response(status: u16, body: &str) -> Response<Bytes> {
     Response::builder().status(status).header("location", "http://n2/").body(body.to_owned().into()).unwrap()
 }
 
+/// Checks the outcome of each case, given as `(extra config, status, body, expected outcome)`.
 #[track_caller]
 fn assert_outcomes(intent: Intent, cases: &[(&str, u16, &str, &str)]) {
     for (extra_config, status, body, expected) in cases {
@@ -169,7 +170,7 @@ pub(super) fn decode(coding: &str, body: Vec<u8>) -> Result<Bytes, WireError> {
     decode_body(&HeaderMap::from_iter([("content-encoding".parse().unwrap(), coding.parse().unwrap())]), body.into())
 }
 
-/// Returns the text `17` in every supported coding.
+/// Returns the text `17` compressed with each supported content encoding, as `(encoding, body)` pairs.
 pub(super) fn encoded_bodies() -> Vec<(&'static str, Vec<u8>)> {
     vec![
         ("GZIP", gzip(b"17")),

@@ -36,6 +36,7 @@ impl AsyncRead for ScriptedServer {
     }
 }
 
+/// Creates a connection to a mock server that sends `bytes` in segments of `segment_bytes` bytes.
 fn scripted_wire(bytes: &[u8], segment_bytes: usize) -> Wire<Join<ScriptedServer, Sink>> {
     Wire::new(tokio::io::join(
         ScriptedServer { bytes: Bytes::copy_from_slice(bytes), segment_bytes },
@@ -43,11 +44,13 @@ fn scripted_wire(bytes: &[u8], segment_bytes: usize) -> Wire<Join<ScriptedServer
     ))
 }
 
+/// Polls `future` once and returns its output. Panics if the future is not ready.
 fn poll_once<T>(future: impl Future<Output = T>) -> T {
     future.now_or_never().expect("a script never blocks")
 }
 
-/// Interprets a response for the request in `config`, and summarizes the outcome in a word or as the value that was read.
+/// Interprets a response to the request defined in `config`. Returns the outcome as a string: `ok`, `fail`, `info`,
+/// `next node`, the host of a redirect, or the value that was read.
 fn summarize_outcome(config: &str, intent: Intent, interpret: impl FnOnce(&Interpreter<'_>) -> Outcome) -> String {
     let request: Request = toml::from_str(config).unwrap();
     let outcome = interpret(&Interpreter { request: &request, intent, key: "k1", version: ClientVersion::Current });

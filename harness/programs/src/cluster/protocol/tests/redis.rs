@@ -1,4 +1,4 @@
-//! Redis replies and their limits.
+//! Tests for interpreting Redis replies and enforcing their size limits.
 
 use super::super::redis::interpret;
 use super::super::resp::read_reply;

@@ -1,4 +1,4 @@
-//! PostgreSQL and MySQL results, built as the protocol documentation describes them.
+//! Tests for interpreting PostgreSQL and MySQL results. The test messages follow each protocol's documentation.
 
 use super::super::sql::{Dialect, QueryError, QueryResult, interpret};
 use super::super::wire::WireError;
@@ -30,7 +30,7 @@ pub(super) fn mysql_packet(body: &[u8]) -> Vec<u8> {
     [&u32::try_from(body.len()).unwrap().to_le_bytes(), body].concat()
 }
 
-/// MySQL status flags.
+/// MySQL server status flags: 1 is "in transaction", 2 is "autocommit" and 8 is "more results exist".
 const LAST_RESULT: u8 = 2;
 pub(super) const MORE_RESULTS: u8 = 2 | 8;
 const MORE_RESULTS_IN_TRANSACTION: u8 = 1 | 2 | 8;
