@@ -5,7 +5,8 @@
 use std::borrow::Cow;
 use std::fmt::Write;
 
-/// Returns whether `c` is a control character, or an invisible character that reorders, hides or breaks the text around it.
+/// Returns whether `c` is a control character, or an invisible character that reorders, hides or breaks the text around
+/// it.
 ///
 /// Zero-width joiners are allowed, because emoji and several scripts need them.
 pub fn is_unprintable(c: char) -> bool {
@@ -36,8 +37,8 @@ pub fn text(text: &str, allowed: &[char]) -> String {
 
 /// Inserts a backslash into everything that a CI runner would execute if it appeared in a job's log.
 ///
-/// GitHub Actions executes `::name::` at the start of a line, after any indentation, and `##[name]` anywhere. Azure Pipelines and
-/// `TeamCity` execute `##vso[name]` and `##teamcity[name]` anywhere.
+/// GitHub Actions executes `::name::` at the start of a line, after any indentation, and `##[name]` anywhere. Azure
+/// Pipelines and `TeamCity` execute `##vso[name]` and `##teamcity[name]` anywhere.
 pub fn disable_ci_commands(text: &str) -> Cow<'_, str> {
     let text = replace_command_brackets(text, "\\[");
     if !text.contains("::") {
@@ -53,7 +54,8 @@ pub fn disable_ci_commands(text: &str) -> Cow<'_, str> {
 
 /// Rewrites a JSON document with `\u` escapes for unprintable characters and CI commands. The value stays the same.
 pub fn json(document: &str) -> String {
-    // In valid JSON, these three characters are whitespace between tokens. Everything that is replaced is inside a string.
+    // In valid JSON, these three characters are whitespace between tokens. Everything that is replaced is inside a
+    // string.
     let escaped = replace_unprintable(document, &['\n', '\r', '\t'], |c, out| {
         write!(out, "\\u{:04x}", u32::from(c)).expect("writing to a string cannot fail");
     });

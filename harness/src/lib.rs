@@ -19,8 +19,8 @@
 //! | Check a history without running anything | [`checker`] |
 //! | Use the example systems | [`systems`] |
 //!
-//! If you only need [`test()`], depend on the `netsplit-testing` crate instead. It has the same [`prelude`], and it does
-//! not compile the example systems or the command line. `netsplit new NAME` creates a crate that uses it.
+//! If you only need [`test()`], depend on the `netsplit-testing` crate instead. It has the same [`prelude`], and it
+//! does not compile the example systems or the command line. `netsplit new NAME` creates a crate that uses it.
 //!
 //! # Example
 //!
@@ -75,7 +75,8 @@ pub mod capsule {
     pub use crate::compat::in_capsule::*;
 }
 
-/// Reads a config file for real programs. Pass the result to [`Registry::with_cluster`](registry::Registry::with_cluster).
+/// Reads a config file for real programs. Pass the result to
+/// [`Registry::with_cluster`](registry::Registry::with_cluster).
 pub mod cluster {
     #[doc(hidden)]
     pub use netsplit_programs::cluster::*;

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use own_system::{REGISTER, WORKLOAD};
 
-/// This test expects to find the bug. After you fix the bug, call `run()` instead of `explore()` and delete the lines below that call.
+/// This test expects to find the bug. After you fix the bug, call `run()` instead of `explore()` and delete the lines
+/// below that call.
 #[test]
 fn a_read_from_one_node_can_be_stale() {
     let exploration = netsplit_testing::test(&REGISTER).workload(&WORKLOAD).nemesis("partition");

@@ -123,7 +123,7 @@ impl crate::Fault {
 impl crate::inject::Threads {
     #[doc(hidden)]
     pub fn order(&self, seed: Option<u32>) {
-        self.set_order(seed)
+        self.set_order(seed);
     }
 
     #[doc(hidden)]
@@ -133,7 +133,7 @@ impl crate::inject::Threads {
 
     #[doc(hidden)]
     pub fn held(&self, count: u64) {
-        self.record_stalls(count)
+        self.record_stalls(count);
     }
 
     #[doc(hidden)]

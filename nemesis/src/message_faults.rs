@@ -1,5 +1,5 @@
-//! Faults of single messages: they are lost, doubled, overtaken, damaged, or queue for a narrow link (`netsplit_runtime::net::conditions`
-//! says what that is on a link between nodes, and what TCP makes of it).
+//! Faults of single messages: they are lost, doubled, overtaken, damaged, or queue for a narrow link
+//! (`netsplit_runtime::net::conditions` says what that is on a link between nodes, and what TCP makes of it).
 
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;

@@ -173,9 +173,9 @@ fn bridge(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
 /// Arranges the hosts in a random ring. Each host keeps links only to its nearest neighbors, up to about a quarter of
 /// the ring in each direction, which is enough to form a majority.
 fn majorities_ring(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
-    let mut ring = cluster.hosts();
-    ring.shuffle(rng);
-    let size = ring.len();
+    let mut ring_order = cluster.hosts();
+    ring_order.shuffle(rng);
+    let size = ring_order.len();
     // A host needs `size / 2` peers for a majority. Take half of them from each direction, rounding up.
     let reach = (size / 2).div_ceil(2);
     let mut links = Vec::new();
@@ -183,11 +183,11 @@ fn majorities_ring(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
         for b in a + 1..size {
             let distance = (b - a).min(size - (b - a));
             if distance > reach {
-                links.push((ring[a].clone(), ring[b].clone()));
+                links.push((ring_order[a].clone(), ring_order[b].clone()));
             }
         }
     }
-    if let ([a, b, ..], true) = (ring.as_slice(), links.is_empty()) {
+    if let ([a, b, ..], true) = (ring_order.as_slice(), links.is_empty()) {
         // The ring is too small to lose any link, so remove one. With three hosts, each still reaches a majority. Two
         // hosts lose contact.
         links.push((a.clone(), b.clone()));

@@ -29,8 +29,8 @@
 //! | [`catalog`] | the list of all systems, which the harness finds at link time |
 //! | [`planted`] | systems with bugs that the harness itself must find or survive |
 //!
-//! **Architecture invariant:** a node knows nothing of tests, seeds or faults. Its randomness, clock, disk and links come in
-//! with [`node::Node`].
+//! **Architecture invariant:** a node knows nothing of tests, seeds or faults. Its randomness, clock, disk and links
+//! come in with [`node::Node`].
 
 pub mod catalog;
 mod compat;

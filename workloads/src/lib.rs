@@ -1,7 +1,7 @@
 //! What clients do, and which checkers judge it.
 //!
-//! A workload writes each client's whole script before the run starts: the same operations at the same times whatever the
-//! faults do, so that removing a fault or an operation changes nothing else.
+//! A workload writes each client's whole script before the run starts: the same operations at the same times whatever
+//! the faults do, so that removing a fault or an operation changes nothing else.
 //!
 //! What a workload is made of:
 //!

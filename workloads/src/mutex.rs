@@ -54,11 +54,11 @@ struct MutualExclusion;
 
 /// A successful acquisition of a lock, described by the history indices of its events.
 struct Acquisition {
-    acquire_index: u64,
-    grant_index: u64,
+    invoked_at: u64,
+    granted_at: u64,
     /// The index of the release, or `None` if the holder never invoked it. In that case, it is unknown how long the
     /// holder relied on the lock.
-    release_index: Option<u64>,
+    released_at: Option<u64>,
 }
 
 impl Checker for MutualExclusion {
@@ -73,7 +73,7 @@ impl Checker for MutualExclusion {
         };
         let locks = acquisitions_by_lock(&operations);
         let pairs = || locks.iter().flat_map(|(key, holds)| holds.windows(2).map(move |pair| (*key, pair)));
-        if !pairs().any(|(_, pair)| pair[0].release_index.is_some()) {
+        if !pairs().any(|(_, pair)| pair[0].released_at.is_some()) {
             return Verdict::vacuous("no lock was acquired a second time");
         }
         let violations: Vec<Evidence> =
@@ -91,21 +91,20 @@ fn acquisitions_by_lock<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value,
     for acquire in operations_named("acquire") {
         if let (Outcome::Ok(_), Some(completion)) = (acquire.outcome(), acquire.completion) {
             let release = releases.get(&acquire.invocation.value).copied();
-            let hold =
-                Acquisition { acquire_index: acquire.index(), grant_index: completion.index, release_index: release };
+            let hold = Acquisition { invoked_at: acquire.index(), granted_at: completion.index, released_at: release };
             locks.entry(&acquire.invocation.key).or_default().push(hold);
         }
     }
     for holds in locks.values_mut() {
-        holds.sort_by_key(|hold| hold.grant_index);
+        holds.sort_by_key(|hold| hold.granted_at);
     }
     locks
 }
 
 /// Returns evidence of a violation if `second` was granted before the holder of `first` invoked its release.
 fn find_overlap(key: &Value, first: &Acquisition, second: &Acquisition) -> Option<Evidence> {
-    let release = first.release_index.filter(|release| second.grant_index < *release)?;
-    let (first, second) = (first.acquire_index, second.acquire_index);
+    let release = first.released_at.filter(|release| second.granted_at < *release)?;
+    let (first, second) = (first.invoked_at, second.invoked_at);
     Some(Evidence {
         anomaly: "two-holders".into(),
         summary: format!(

@@ -1,8 +1,8 @@
 //! Typed findings: the kind of each anomaly and the role of every operation in it.
 //!
 //! A checker describes a violation as data. Each kind of anomaly has one template that turns the data into English. The
-//! template produces [`Evidence::summary`], and a report renders it again with a [`Context`] that adds node names, times
-//! and the workload's own nouns.
+//! template produces [`Evidence::summary`], and a report renders it again with a [`Context`] that adds node names,
+//! times and the workload's own nouns.
 //!
 //! ```
 //! use netsplit_checker::finding::Context;
@@ -37,7 +37,8 @@ pub use context::Context;
 
 use crate::Evidence;
 
-/// A kind of anomaly, with the operations and values that prove it. Operations are identified by their invocation index.
+/// A kind of anomaly, with the operations and values that prove it. Operations are identified by their invocation
+/// index.
 pub(crate) trait Anomaly: Debug + Send + Sync {
     /// Returns the headline of the finding.
     fn title(&self, context: &Context<'_>) -> Title;

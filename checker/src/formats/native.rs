@@ -45,7 +45,7 @@ impl Fields {
     pub(super) fn set(&mut self, name: &str, value: Value) -> Result<(), String> {
         match name {
             "index" => {
-                self.index = Some(parse_u64(&value).ok_or_else(|| type_error(name, "a non-negative integer", &value))?)
+                self.index = Some(parse_u64(&value).ok_or_else(|| type_error(name, "a non-negative integer", &value))?);
             }
             "time" => {
                 self.time = parse_nanoseconds(&value)

@@ -1,7 +1,8 @@
 //! Classifies the response to a write or a delete in an imported history.
 //!
-//! Clients often log whatever the server returned: `OK`, a version, the previous value or an error message. A write counts as `ok` only
-//! if its response is recognizably a success. In doubt the outcome is `info`, which never blames a correct system.
+//! Clients often log whatever the server returned: `OK`, a version, the previous value or an error message. A write
+//! counts as `ok` only if its response is recognizably a success. In doubt the outcome is `info`, which never blames a
+//! correct system.
 
 use super::columns::{self, Column, OutcomeColumn};
 use super::outcomes::ReportedOutcome;
@@ -89,7 +90,8 @@ fn classify_text(text: &str) -> Response {
     }
 }
 
-/// Returns whether a field of a structured response reports an error, as in `{"error": "no leader"}` or `{"ok": false}`.
+/// Returns whether a field of a structured response reports an error, as in `{"error": "no leader"}` or `{"ok":
+/// false}`.
 fn is_error_field(name: &Value, value: &Value) -> bool {
     let Some(name) = name.as_text().filter(|_| !value.is_nil()) else { return false };
     let is_failure = |outcome_column| {

@@ -52,8 +52,8 @@ fn is_value_field(name: &Value) -> bool {
 
 /// Replaces versioned responses with their values, and returns a warning if there were any.
 ///
-/// Only a history whose writes return something other than their argument is changed, and only if no written value has the shape of
-/// such a response. In any other history, a read of a map is a read of that map.
+/// Only a history whose writes return something other than their argument is changed, and only if no written value has
+/// the shape of such a response. In any other history, a read of a map is a read of that map.
 pub(super) fn strip(events: &mut [Event]) -> Option<String> {
     let slot = find_slot(events)?;
     let is_write_invocation = |event: &&Event| event.kind == Kind::Invoke && WRITES.contains(&&*event.f);

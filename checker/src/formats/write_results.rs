@@ -28,8 +28,8 @@ pub(super) fn is_delete(f: &str) -> bool {
     matches!(f, "delete" | "del" | "remove")
 }
 
-/// Returns the positions of the invocation and the completion of each `ok` write or delete that returned something other than its
-/// argument.
+/// Returns the positions of the invocation and the completion of each `ok` write or delete that returned something
+/// other than its argument.
 fn find_write_responses(events: &[Event]) -> Vec<(usize, usize)> {
     let (mut open, mut pairs) = (BTreeMap::new(), Vec::new());
     for (position, event) in events.iter().enumerate().filter(|(_, event)| is_write(&event.f) || is_delete(&event.f)) {
@@ -46,8 +46,8 @@ fn find_write_responses(events: &[Event]) -> Vec<(usize, usize)> {
     pairs
 }
 
-/// Turns writes and deletes that returned an error into `info`, and normalizes the results of deletes: `true` if the key existed, and a
-/// refusal if it was absent. Returns a warning if an outcome changed.
+/// Turns writes and deletes that returned an error into `info`, and normalizes the results of deletes: `true` if the
+/// key existed, and a refusal if it was absent. Returns a warning if an outcome changed.
 fn interpret_responses(events: &mut [Event]) -> Option<String> {
     let pairs = find_write_responses(events);
     if pairs.is_empty() {

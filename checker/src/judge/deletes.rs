@@ -1,7 +1,8 @@
 //! Decides whether a successful `delete` of a register implies that the key existed.
 //!
-//! Most stores acknowledge the deletion of an absent key, so a delete is unconditional by default. It requires a value only if the
-//! history records that: the delete returned `true` or a positive count, or the store refused another delete because the key was absent.
+//! Most stores acknowledge the deletion of an absent key, so a delete is unconditional by default. It requires a value
+//! only if the history records that: the delete returned `true` or a positive count, or the store refused another
+//! delete because the key was absent.
 
 use std::borrow::Cow;
 use std::sync::Arc;

@@ -370,8 +370,8 @@ fn check_transactions_with_init(
     judgement.map(|judgement| require_empty_initial(model, init).map(|()| judgement)).transpose()
 }
 
-/// Decides how to treat values that were read but never written. They may be initial values only for a bare `rw-register` without
-/// `init`, which checks a history as Elle does.
+/// Decides how to treat values that were read but never written. They may be initial values only for a bare
+/// `rw-register` without `init`, which checks a history as Elle does.
 fn unwritten_values(model: &str, init: Option<&str>) -> Unwritten {
     if model == "rw-register" && init.is_none_or(str::is_empty) { Unwritten::Initial } else { Unwritten::Garbage }
 }

@@ -69,7 +69,7 @@ impl Lifecycles {
                 Effect::Insert(_) if lifecycle.insert.is_some() => return None,
                 Effect::Insert(_) => lifecycle.insert = Some(position),
                 _ if lifecycle.remove.is_some() => {
-                    lifecycle.duplicate_remove = lifecycle.duplicate_remove.or(Some(position))
+                    lifecycle.duplicate_remove = lifecycle.duplicate_remove.or(Some(position));
                 }
                 _ => lifecycle.remove = Some(position),
             }

@@ -15,19 +15,19 @@ pub(crate) struct Objects {
     by_address: HashMap<usize, u32, BuildWordHasher>,
     pub(super) keys: Vec<Value>,
     /// The object ID of each pair. This stays empty while there is only one object.
-    pub(super) pair_objects: Vec<u32>,
+    pub(super) ids_by_pair: Vec<u32>,
 }
 
 impl Objects {
     /// Records that the next pair operates on `key`. `pair_count` is the number of earlier pairs.
     pub(crate) fn add(&mut self, key: &Value, pair_count: usize) {
-        if self.pair_objects.is_empty() && self.keys.first().is_some_and(|only_key| keys_equal(only_key, key)) {
+        if self.ids_by_pair.is_empty() && self.keys.first().is_some_and(|only_key| keys_equal(only_key, key)) {
             return;
         }
         let id = self.intern(key);
         if self.keys.len() > 1 {
-            self.pair_objects.resize(pair_count, 0);
-            self.pair_objects.push(id);
+            self.ids_by_pair.resize(pair_count, 0);
+            self.ids_by_pair.push(id);
         }
     }
 
@@ -51,7 +51,7 @@ impl Objects {
     /// Keeps only the pairs whose index satisfies `keep`.
     pub(crate) fn retain(&mut self, keep: impl Fn(usize) -> bool) {
         let mut indices = 0..;
-        self.pair_objects.retain(|_| indices.next().is_some_and(&keep));
+        self.ids_by_pair.retain(|_| indices.next().is_some_and(&keep));
     }
 }
 

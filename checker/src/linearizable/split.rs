@@ -60,14 +60,14 @@ impl<'h, E: Events> Split<'h, E> {
             return Err(Verdict::Unknown(cause));
         }
         let PairedHistory { pairs, objects, value_ids: numbers, .. } = pair_events(events, specification, budget)?;
-        let Objects { mut keys, pair_objects, .. } = objects;
-        if pair_objects.is_empty() {
+        let Objects { mut keys, ids_by_pair, .. } = objects;
+        if ids_by_pair.is_empty() {
             keys.truncate(pairs.len());
             let starts = if pairs.is_empty() { vec![0] } else { vec![0, to_u32(pairs.len())] };
             return Ok(Split { events, pairs, value_ids: numbers, keys, starts });
         }
-        let mut starts = start_offsets(&pair_objects, keys.len());
-        let pairs = sort_by_object(&pairs, &pair_objects, &starts);
+        let mut starts = start_offsets(&ids_by_pair, keys.len());
+        let pairs = sort_by_object(&pairs, &ids_by_pair, &starts);
         // Drop the objects whose operations all failed.
         let mut ranges = starts.windows(2);
         keys.retain(|_| ranges.next().is_some_and(|range| range[0] < range[1]));
@@ -88,9 +88,9 @@ impl<'h, E: Events> Split<'h, E> {
 }
 
 /// Returns the offset at which each object's pairs start after sorting, followed by the total length.
-fn start_offsets(pair_objects: &[u32], object_count: usize) -> Vec<u32> {
+fn start_offsets(ids_by_pair: &[u32], object_count: usize) -> Vec<u32> {
     let mut starts = vec![0_u32; object_count + 1];
-    for &object_id in pair_objects {
+    for &object_id in ids_by_pair {
         starts[object_id as usize + 1] += 1;
     }
     for index in 1..starts.len() {
@@ -100,10 +100,10 @@ fn start_offsets(pair_objects: &[u32], object_count: usize) -> Vec<u32> {
 }
 
 /// Groups the pairs by object with a counting sort.
-fn sort_by_object(pairs: &[Pair], pair_objects: &[u32], starts: &[u32]) -> Vec<Pair> {
+fn sort_by_object(pairs: &[Pair], ids_by_pair: &[u32], starts: &[u32]) -> Vec<Pair> {
     let mut next_slot = starts.to_vec();
     let mut sorted = pairs.to_vec();
-    for (&pair, &object_id) in pairs.iter().zip(pair_objects) {
+    for (&pair, &object_id) in pairs.iter().zip(ids_by_pair) {
         let next_slot = &mut next_slot[object_id as usize];
         sorted[*next_slot as usize] = pair;
         *next_slot += 1;

@@ -179,8 +179,12 @@ impl<'p> Dependencies<'p> {
             self.subhistory.reads[txn].iter().filter(move |read| read.position < position).filter_map(|read| read.from);
         let writes = self.subhistory.writes[txn].iter().filter(move |(_, writes)| **writes < position);
         read.chain(writes.filter_map(move |(key, _)| {
-            let writers = &self.subhistory.versions[key];
-            writers.iter().position(|writer| *writer == txn)?.checked_sub(1).map(|previous| writers[previous])
+            let version_order = &self.subhistory.versions[key];
+            version_order
+                .iter()
+                .position(|writer| *writer == txn)?
+                .checked_sub(1)
+                .map(|previous| version_order[previous])
         }))
     }
 

@@ -93,7 +93,7 @@ fn check_small(data_type: DataType) {
     let stride = std::env::var("NETSPLIT_SMALL_HISTORIES").ok().and_then(|n| n.parse().ok()).unwrap_or(DEFAULT_STRIDE);
     let mut comparison = Comparison::new();
     let visited = small_tests::for_each_history(data_type, stride, |case| {
-        comparison.compare(case, &|| "a small history".to_owned())
+        comparison.compare(case, &|| "a small history".to_owned());
     });
     println!("{visited} histories");
     assert!(stride > DEFAULT_STRIDE || comparison.has_enough_coverage(), "{:?}", comparison.counts);

@@ -126,8 +126,10 @@ impl Observations {
                 let is_initial = mop.value.is_nil() || initial_values.get(&mop.key) == Some(&mop.value);
                 let from = match writes.writer(mop.key, mop.value) {
                     _ if is_initial => None,
-                    Some((writer, false)) if writer != txn && txns.outcome(writer) != TxnOutcome::Aborted => {
-                        Some(writer as usize)
+                    Some((writer_txn, false))
+                        if writer_txn != txn && txns.outcome(writer_txn) != TxnOutcome::Aborted =>
+                    {
+                        Some(writer_txn as usize)
                     }
                     _ => return None,
                 };

@@ -295,7 +295,7 @@ fn check_internal_consistency(txns: &Txns, analysis: &mut Analysis) {
 fn add_dependency_edges(txns: &Txns, writes: &Writes, versions: &Versions, graph: &mut Builder) {
     let is_not_aborted = |txn: &u32| txns.outcome(*txn) != TxnOutcome::Aborted;
     let mut readers: Vec<Vec<u32>> = vec![Vec::new(); versions.all.len()];
-    let mut writers: Vec<Option<u32>> = vec![None; versions.all.len()];
+    let mut version_writers: Vec<Option<u32>> = vec![None; versions.all.len()];
     for (txn, outcome) in txns.outcomes().filter(|(txn, _)| is_not_aborted(txn)) {
         for (key, access) in external_accesses(txns.mops(txn)) {
             if let Some(read) = access.read.filter(|_| outcome == TxnOutcome::Committed) {
@@ -305,15 +305,15 @@ fn add_dependency_edges(txns: &Txns, writes: &Writes, versions: &Versions, graph
                 readers[versions.version_id(key, read) as usize].push(txn);
             }
             if let Some(written) = access.written {
-                writers[versions.version_id(key, written) as usize] = Some(txn);
+                version_writers[versions.version_id(key, written) as usize] = Some(txn);
             }
         }
     }
     for successors in versions.order_edges.chunk_by(|a, b| a.0 == b.0) {
         let version = successors[0].0 as usize;
         let overwriters: Vec<u32> =
-            successors.iter().filter_map(|(_, overwriters)| writers[*overwriters as usize]).collect();
-        if let Some(writer) = writers[version] {
+            successors.iter().filter_map(|(_, overwriters)| version_writers[*overwriters as usize]).collect();
+        if let Some(writer) = version_writers[version] {
             for overwriter in &overwriters {
                 graph.add_edge(writer, *overwriter, WW);
             }

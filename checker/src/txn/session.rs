@@ -228,23 +228,23 @@ fn external_reads(txns: &Txns, writes: &Writes, txn: u32) -> Result<Vec<Read>, B
         } else {
             match writes.writer(mop.key, value) {
                 None => return reject(format!("#{index} read {value} from {key}, but that value was never written")),
-                Some((writer, _)) if writer == txn => {
+                Some((writer_txn, _)) if writer_txn == txn => {
                     return reject(format!("#{index} read {value} from {key} before writing that value itself"));
                 }
-                Some((writer, _)) if txns.outcome(writer) == TxnOutcome::Aborted => {
-                    let a = txns.index(writer);
+                Some((writer_txn, _)) if txns.outcome(writer_txn) == TxnOutcome::Aborted => {
+                    let a = txns.index(writer_txn);
                     return reject(format!(
                         "#{index} read {value} from {key}, but #{a}, which wrote that value, failed"
                     ));
                 }
-                Some((writer, true)) => {
-                    let a = txns.index(writer);
+                Some((writer_txn, true)) => {
+                    let a = txns.index(writer_txn);
                     return reject(format!(
                         "#{index} read {value} from {key}, an intermediate value that #{a} overwrote before \
                          committing"
                     ));
                 }
-                Some((writer, false)) => reads.push(Read { key: mop.key, from: Some(writer) }),
+                Some((writer_txn, false)) => reads.push(Read { key: mop.key, from: Some(writer_txn) }),
             }
         }
     }

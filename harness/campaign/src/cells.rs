@@ -85,8 +85,9 @@ impl SelectedScenarios {
 
 /// Returns `true` if the system claims any guarantee under the nemesis.
 fn has_claim(system: &System, nemesis: &str, registry: &Registry) -> bool {
-    let nemeses = registry.nemeses_named(nemesis).unwrap_or_default();
-    let families: BTreeSet<&str> = nemeses.into_iter().flat_map(|entry| entry.families.iter().copied()).collect();
+    let selected_nemeses = registry.nemeses_named(nemesis).unwrap_or_default();
+    let families: BTreeSet<&str> =
+        selected_nemeses.into_iter().flat_map(|entry| entry.families.iter().copied()).collect();
     system.claim_under(&families.into_iter().collect::<Vec<_>>()).is_some()
 }
 

@@ -301,7 +301,7 @@ impl crate::spec::Spec {
 impl crate::tally::Tally {
     #[doc(hidden)]
     pub fn count(&mut self, outcome: &crate::record::RunOutcome) {
-        self.add_run(outcome)
+        self.add_run(outcome);
     }
 
     #[doc(hidden)]

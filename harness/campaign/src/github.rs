@@ -70,7 +70,8 @@ pub fn issues(outcome: &Outcome, max_issues: usize) -> Vec<Issue> {
             spec.netsplit
         );
         let title = single_line(&title).chars().take(MAX_TITLE_CHARS).collect();
-        // GitHub looks for mentions after it has decoded entities. A zero-width space keeps quoted text from notifying anyone.
+        // GitHub looks for mentions after it has decoded entities. A zero-width space keeps quoted text from notifying
+        // anyone.
         let body = summary::issue_body(finding, outcome).replace("&#64;", "&#64;&#8203;");
         Issue { title, finding_id, body: body + &footer }
     };
@@ -141,7 +142,7 @@ pub struct Artifact {
     host: String,
     repository: String,
     run_id: String,
-    artifact_id: String,
+    id: String,
 }
 
 impl Artifact {
@@ -156,12 +157,12 @@ impl Artifact {
         let is_number = |text: &str| !text.is_empty() && text.chars().all(|c| c.is_ascii_digit());
         let is_valid = [host, owner, repository].into_iter().all(is_name) && is_number(run) && is_number(number);
         let (host, repository) = (host.to_owned(), format!("{owner}/{repository}"));
-        is_valid.then(|| Artifact { host, repository, run_id: run.into(), artifact_id: number.into() })
+        is_valid.then(|| Artifact { host, repository, run_id: run.into(), id: number.into() })
     }
 
     /// Downloads the artifact's files into `dir`.
     pub fn fetch(&self, dir: &Path) -> io::Result<()> {
-        let Artifact { host, repository, run_id: run, artifact_id: number } = self;
+        let Artifact { host, repository, run_id: run, id: number } = self;
         let api_path = format!("repos/{repository}/actions/artifacts/{number}");
         let name = gh(&["api", "--hostname", host, &api_path, "--jq", ".name"], "")?;
         let (name, repo_spec) = (format!("--name={}", name.trim()), format!("{host}/{repository}"));
@@ -207,7 +208,7 @@ mod tests {
         let artifact =
             Artifact::from_url("https://github.com/a/b.c/actions/runs/12/artifacts/34").expect("the URL is valid");
         assert_eq!(
-            (artifact.repository.as_str(), artifact.run_id.as_str(), artifact.artifact_id.as_str()),
+            (artifact.repository.as_str(), artifact.run_id.as_str(), artifact.id.as_str()),
             ("a/b.c", "12", "34")
         );
         for invalid_url in [

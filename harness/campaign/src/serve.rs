@@ -18,8 +18,8 @@ use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::shrink::Size;
 
-/// Does the runs of a campaign if one started this process, and ends with it; else nothing. What runs a campaign without
-/// `netsplit::main` calls it first in its own `main`, since a campaign starts its own program for its runs.
+/// Does the runs of a campaign if one started this process, and ends with it; else nothing. What runs a campaign
+/// without `netsplit::main` calls it first in its own `main`, since a campaign starts its own program for its runs.
 pub fn serve_if_worker(registry: &Registry) {
     if std::env::args().nth(1).is_some_and(|first| first == COMMAND) {
         serve(registry);

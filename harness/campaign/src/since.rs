@@ -168,7 +168,7 @@ impl EarlierCampaign {
             };
             match status {
                 RegressionStatus::Same | RegressionStatus::Differs => {
-                    diff.gone.push(FindingChange::new(earlier_finding, None))
+                    diff.gone.push(FindingChange::new(earlier_finding, None));
                 }
                 RegressionStatus::Broken => {
                     diff.still.push(FindingChange::new(earlier_finding, first_seen));

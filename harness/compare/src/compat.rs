@@ -117,7 +117,7 @@ impl crate::comparison::counterexamples::Counterexample {
 impl crate::comparison::measure::Ratio {
     #[doc(hidden)]
     pub fn count(&mut self, hit: bool) {
-        self.record(hit)
+        self.record(hit);
     }
 }
 

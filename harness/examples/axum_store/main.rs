@@ -1,5 +1,5 @@
-//! A replicated key-value store that uses only axum and tokio. Reads and writes both wait for a majority of the nodes, so the store stays
-//! linearizable during a partition. It keeps its data in memory, so crashes lose writes.
+//! A replicated key-value store that uses only axum and tokio. Reads and writes both wait for a majority of the nodes,
+//! so the store stays linearizable during a partition. It keeps its data in memory, so crashes lose writes.
 //!
 //! ```sh
 //! cargo run --example axum_store -- 127.0.0.1:8001 127.0.0.1:9001 127.0.0.1:9002,127.0.0.1:9003

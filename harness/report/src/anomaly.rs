@@ -1,7 +1,7 @@
 //! The title and description of a violation, in the workload's own terms.
 //!
-//! Checkers provide both through a typed [`Finding`]. For evidence without a finding, the title comes from the anomaly's
-//! stable name and the description is the checker's summary.
+//! Checkers provide both through a typed [`Finding`]. For evidence without a finding, the title comes from the
+//! anomaly's stable name and the description is the checker's summary.
 
 use netsplit_checker::finding::{Context, Finding};
 use netsplit_checker::{Evidence, Operation};

@@ -114,7 +114,8 @@ fn find_matching_operation<'o, 'h>(
     candidates.iter().filter(|other| is_same_request(other)).nth(occurrence)
 }
 
-/// Returns the `Fix` line: the remedy, the implementation that has it, and the result of this run on that implementation.
+/// Returns the `Fix` line: the remedy, the implementation that has it, and the result of this run on that
+/// implementation.
 pub(super) fn fix_line(context: &ReportContext<'_>, failure: &Failure) -> String {
     let fix = failure.remedy;
     let Some(variant) = fixed_variant(context, failure) else { return fix.to_owned() };

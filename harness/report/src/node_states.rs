@@ -55,7 +55,7 @@ fn state_changes(story: &ReportContext<'_>, node: &str, names: &BTreeSet<String>
                 StateChange::Nothing => current_state = CurrentState::default(),
                 StateChange::Role(role) => current_state.role = role,
                 StateChange::Holds(key, Some(value)) if is_relevant_key(names, key) => {
-                    _ = current_state.stored_values.insert(key, value)
+                    _ = current_state.stored_values.insert(key, value);
                 }
                 StateChange::Holds(key, _) => _ = current_state.stored_values.remove(key.as_str()),
             }

@@ -41,7 +41,8 @@ const DUPLICATION: &str = "duplication";
 /// The anomaly name for a node that failed to recover.
 const STUCK: &str = "stuck";
 
-/// The failures in which nodes stop responding. A failure mode with an empty list of anomalies explains all other failures.
+/// The failures in which nodes stop responding. A failure mode with an empty list of anomalies explains all other
+/// failures.
 const UNRESPONSIVE: &[&str] = &[STUCK, "unanswered", "unavailable"];
 
 const CHECKSUM_FIX: &str = "Protect every record with a checksum, and repair a damaged record from a replica (Alagappan et al., \

@@ -35,7 +35,7 @@ pub(super) fn doctor(registry: &Registry) -> Result<u8, CliError> {
             print_check("redis-server", &format!("version {version}: `run --redis server` {status}"));
         }
         Err(error) => {
-            print_check("redis-server", &format!("not found; needed only to test with a real Redis ({error})"))
+            print_check("redis-server", &format!("not found; needed only to test with a real Redis ({error})"));
         }
     }
     // The variants of a server are adjacent and share an install hint, so `dedup` removes the duplicates.

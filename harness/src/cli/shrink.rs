@@ -27,8 +27,8 @@ pub(super) struct Arguments {
     /// shrunk version if there is one]
     #[arg(value_name = "RUN")]
     run: Option<PathBuf>,
-    /// Maximum wall-clock time. When the time is up, netsplit saves the smallest failing run found so far [default: 300s for
-    /// real programs, and a deterministic work limit for simulated systems]
+    /// Maximum wall-clock time. When the time is up, netsplit saves the smallest failing run found so far [default:
+    /// 300s for real programs, and a deterministic work limit for simulated systems]
     #[arg(long, value_name = "TIME", value_parser = parse_budget)]
     budget: Option<Duration>,
     /// Number of runs to execute in parallel [default: number of CPU cores]

@@ -1,7 +1,8 @@
 //! Systems on turmoil's own sockets, with no change of their code.
 //!
-//! **Hosts whose clients netsplit plays** are a [`System`](netsplit_runtime::system::System) like any other: `start` runs on a host of
-//! the simulation, where `turmoil::net` works. What is found is shrunk, and has a report and a capsule.
+//! **Hosts whose clients netsplit plays** are a [`System`](netsplit_runtime::system::System) like any other: `start`
+//! runs on a host of the simulation, where `turmoil::net` works. What is found is shrunk, and has a report and a
+//! capsule.
 //!
 //! ```
 //! use std::{cell::Cell, rc::Rc, sync::Arc, time::Duration};
@@ -65,12 +66,13 @@
 //! assert!(found.folder.join("report.html").is_file() && found.folder.join("capsule.json").is_file());
 //! ```
 //!
-//! **A simulation with clients of its own** is driven by [`drive`]: netsplit draws the faults and does them between the steps, and writes
-//! the history that checkers judge. It ends there, since only the plan of a run can be shrunk or stored.
+//! **A simulation with clients of its own** is driven by [`drive`]: netsplit draws the faults and does them between the
+//! steps, and writes the history that checkers judge. It ends there, since only the plan of a run can be shrunk or
+//! stored.
 //!
-//! What netsplit can do to either is what turmoil itself can: cut links, in every way, and crash hosts. Everything else (pauses, clocks,
-//! disks, the fate of single messages) acts on what a [`netsplit_runtime::node::Node`] is given. Nor is the network recorded: a run is
-//! a function of its seed as far as the system's own code lets it be.
+//! What netsplit can do to either is what turmoil itself can: cut links, in every way, and crash hosts. Everything else
+//! (pauses, clocks, disks, the fate of single messages) acts on what a [`netsplit_runtime::node::Node`] is given. Nor
+//! is the network recorded: a run is a function of its seed as far as the system's own code lets it be.
 
 #[doc(hidden)]
 pub use crate::compat::in_direct::*;

@@ -36,8 +36,8 @@ use netsplit_core::rerun_command::Launcher;
 use netsplit_core::shrink::{Options, Size, limits, shrink_within, work};
 use netsplit_core::untrusted::escape_for_terminal;
 
-/// Creates a test of `system`. By default it runs seeds 0 to 9 with five nodes and ten clients, for 30 simulated seconds each, under
-/// partitions and crashes.
+/// Creates a test of `system`. By default it runs seeds 0 to 9 with five nodes and ten clients, for 30 simulated
+/// seconds each, under partitions and crashes.
 ///
 /// ```
 /// # mod netsplit { pub use netsplit_systems as systems; pub use netsplit_testing::test; }
@@ -64,7 +64,8 @@ pub fn test(system: &'static System) -> Exploration {
     }
 }
 
-/// The settings of a test. Create it with [`test()`], and start it with [`Exploration::run`] or [`Exploration::explore`].
+/// The settings of a test. Create it with [`test()`], and start it with [`Exploration::run`] or
+/// [`Exploration::explore`].
 #[derive(Clone, Debug)]
 #[must_use = "the test does not start until you call `run` or `explore`"]
 pub struct Exploration {
@@ -134,7 +135,8 @@ impl Exploration {
         self
     }
 
-    /// Sets the directory of the regression tests. The default is `netsplit-regressions/` next to the crate's `Cargo.toml`.
+    /// Sets the directory of the regression tests. The default is `netsplit-regressions/` next to the crate's
+    /// `Cargo.toml`.
     pub fn regressions(mut self, dir: impl Into<PathBuf>) -> Exploration {
         self.regressions_dir = dir.into();
         self
@@ -154,8 +156,8 @@ impl Exploration {
         );
     }
 
-    /// Replays the regression tests, then runs the seeds until one fails, and returns the outcome. Panics if a setting is invalid, a
-    /// regression test cannot run, a file cannot be written, or two runs of the same plan differ.
+    /// Replays the regression tests, then runs the seeds until one fails, and returns the outcome. Panics if a setting
+    /// is invalid, a regression test cannot run, a file cannot be written, or two runs of the same plan differ.
     #[track_caller]
     pub fn explore(self) -> ExplorationResult {
         let env_var = |name: &str| std::env::var(name).ok();

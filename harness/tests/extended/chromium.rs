@@ -1,5 +1,5 @@
-//! Drives a headless Chromium with real mouse clicks, using the Chrome DevTools Protocol over the remote debugging
-//! pipe.
+//! Drives a headless Chromium with real mouse clicks, using the Chrome debugging protocol (CDP) over the remote
+//! debugging pipe.
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, ChildStdin, Command, Stdio};
@@ -125,7 +125,7 @@ impl Chromium {
         while self.recv_message()["method"] != event {}
     }
 
-    /// Sends a DevTools request and returns its result. Console errors that arrive in the meantime are recorded.
+    /// Sends a CDP request and returns its result. Console errors that arrive in the meantime are recorded.
     pub(crate) fn send_request(&mut self, method: &str, params: &Value) -> Value {
         self.last_id += 1;
         let mut message = json!({ "id": self.last_id, "method": method, "params": params });

@@ -40,8 +40,8 @@ impl Outcome {
     }
 }
 
-/// Runs a script with one of the faults that `scripts/mock.sh` defines. Panics if the script leaves a server running or shuts down a
-/// directory that is not a mount point.
+/// Runs a script with one of the faults that `scripts/mock.sh` defines. Panics if the script leaves a server running or
+/// shuts down a directory that is not a mount point.
 fn run_script(script: &str, arguments: &[&str], fault: &str) -> Outcome {
     let harness_dir = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mocks_dir = harness_dir.join("tests/extended/scripts");

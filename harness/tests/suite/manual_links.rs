@@ -43,7 +43,8 @@ fn target_exists(file: &Path, anchor: &str) -> bool {
     file.exists() && (anchor.is_empty() || !is_markdown(file) || anchors(&Page::read(file).prose).contains(anchor))
 }
 
-/// Returns the page and anchor of each reference to the manual in `text`. Paths inside URLs of other projects are not references.
+/// Returns the page and anchor of each reference to the manual in `text`. Paths inside URLs of other projects are not
+/// references.
 fn manual_references(text: &str) -> Vec<(&str, &str)> {
     let words = text.split(|letter: char| !letter.is_ascii_alphanumeric() && !"-_./#:".contains(letter));
     let paths = words.filter(|word| !word.contains("://") || word.contains("/harness/docs/"));

@@ -64,7 +64,7 @@ fn validate(value: &Value, subschema: &Value, root_schema: &Value, value_path: &
                 for (name, nested) in value.as_object().into_iter().flatten() {
                     match constraint.get(name) {
                         Some(subschema) => {
-                            validate(nested, subschema, root_schema, &format!("{value_path}/{name}"), errors)
+                            validate(nested, subschema, root_schema, &format!("{value_path}/{name}"), errors);
                         }
                         None if subschema["additionalProperties"] == false => {
                             errors.push(format!("{value_path}/{name} is not in the schema"));

@@ -125,7 +125,7 @@ impl WriterPool {
                     self.network.send(client, &request.unwrap_or_default());
                 }
                 Some(NetworkEvent::Received(client, response)) => {
-                    self.handle_response(client, &String::from_utf8_lossy(&response))
+                    self.handle_response(client, &String::from_utf8_lossy(&response));
                 }
                 Some(NetworkEvent::Failed(client, _) | NetworkEvent::Closed(client)) => {
                     if let Some(index) = self.writer_index(client) {

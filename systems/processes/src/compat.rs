@@ -8,12 +8,12 @@ pub(crate) mod in_root {
 impl crate::Carrier {
     #[doc(hidden)]
     pub fn favour(&mut self, client: std::net::Ipv4Addr) {
-        self.allow_loopback_access(client)
+        self.allow_loopback_access(client);
     }
 
     #[doc(hidden)]
     pub fn hasten(&mut self, from: std::net::Ipv4Addr, to: std::net::Ipv4Addr, deadline: std::time::Duration) {
-        self.expedite(from, to, deadline)
+        self.expedite(from, to, deadline);
     }
 }
 

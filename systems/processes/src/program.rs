@@ -11,7 +11,8 @@ pub(crate) const NODE_DIR_PATH: &str = "/proc/self/fd/1021";
 
 /// The path at which programs see their [project directory](Program::project), wherever that is on the host.
 ///
-/// The three parent directories of this path lead to the three parent directories of the project, so relative paths such as `../lib` work.
+/// The three parent directories of this path lead to the three parent directories of the project, so relative paths
+/// such as `../lib` work.
 pub const PROJECT_DIRECTORY: &str = "/netsplit-mount/host/src/project";
 
 /// Identifies a node. Nodes are numbered from 0 in the order in which they were added.
@@ -96,7 +97,8 @@ impl Program {
         self
     }
 
-    /// Shares an existing host directory with the program's node. Changes to it are real: the host, other nodes and later runs see them.
+    /// Shares an existing host directory with the program's node. Changes to it are real: the host, other nodes and
+    /// later runs see them.
     #[must_use]
     pub fn share(mut self, directory: impl Into<PathBuf>) -> Program {
         self.shared_directories.push(directory.into());

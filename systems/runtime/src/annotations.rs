@@ -1,7 +1,7 @@
 //! Typed facts about the texts in a recording, so that checks and reports do not have to parse these texts.
 //!
-//! Histories store errors as text, and nodes describe their state as text. The code that writes such a text also records its meaning
-//! here. Annotations are not part of a run's digest.
+//! Histories store errors as text, and nodes describe their state as text. The code that writes such a text also
+//! records its meaning here. Annotations are not part of a run's digest.
 
 use std::collections::BTreeMap;
 

@@ -199,7 +199,7 @@ impl crate::net::conditions::Conditions {
 impl crate::net::conditions::LinkConditions {
     #[doc(hidden)]
     pub fn set_passage(&self, from: &str, to: &str, state: crate::net::packets::Passage, delay: std::time::Duration) {
-        self.set_link_state(from, to, state, delay)
+        self.set_link_state(from, to, state, delay);
     }
 }
 
@@ -238,7 +238,7 @@ impl crate::net::Net {
 
     #[doc(hidden)]
     pub fn packet_arrived(&self, now: std::time::Duration, packet: &crate::net::packets::Packet<'_>) {
-        self.record_packet_arrival(now, packet)
+        self.record_packet_arrival(now, packet);
     }
 }
 
@@ -250,12 +250,12 @@ impl crate::net::traffic::Traffic {
 
     #[doc(hidden)]
     pub fn hit(&self) {
-        self.mark_targeted()
+        self.mark_targeted();
     }
 
     #[doc(hidden)]
     pub fn look_again(&self) {
-        self.reset_recent_messages()
+        self.reset_recent_messages();
     }
 }
 
@@ -267,7 +267,7 @@ impl crate::node::clock::Clock {
 
     #[doc(hidden)]
     pub fn correct(&self) {
-        self.reset_skew()
+        self.reset_skew();
     }
 }
 
@@ -296,12 +296,12 @@ impl crate::node::disk::SimulatedDisk {
 
     #[doc(hidden)]
     pub fn stand_for(&self, faulted_ops: u64, is_syncing: bool) {
-        self.mirror_real_disk(faulted_ops, is_syncing)
+        self.mirror_real_disk(faulted_ops, is_syncing);
     }
 
     #[doc(hidden)]
     pub fn trouble(&self, trouble: crate::node::disk::DiskFault) {
-        self.set_fault(trouble)
+        self.set_fault(trouble);
     }
 
     #[doc(hidden)]
@@ -320,57 +320,57 @@ impl crate::node::Node {
 impl crate::node::monitor::InvariantMonitor {
     #[doc(hidden)]
     pub fn lead(&self, node: &std::sync::Arc<str>, term: u64) {
-        self.record_leader(node, term)
+        self.record_leader(node, term);
     }
 
     #[doc(hidden)]
     pub fn elected(&self, node: &std::sync::Arc<str>, term: u64, majority: usize) {
-        self.record_election(node, term, majority)
+        self.record_election(node, term, majority);
     }
 
     #[doc(hidden)]
     pub fn chosen(&self, node: &std::sync::Arc<str>, term: u64, majority: usize) {
-        self.record_election_without_self_vote(node, term, majority)
+        self.record_election_without_self_vote(node, term, majority);
     }
 
     #[doc(hidden)]
     pub fn follow(&self, node: &std::sync::Arc<str>) {
-        self.record_follower(node)
+        self.record_follower(node);
     }
 
     #[doc(hidden)]
     pub fn commit(&self, node: &std::sync::Arc<str>, index: u64, term: u64) {
-        self.record_commit(node, index, term)
+        self.record_commit(node, index, term);
     }
 
     #[doc(hidden)]
     pub fn vote(&self, voter: &std::sync::Arc<str>, term: u64, candidate: &std::sync::Arc<str>) {
-        self.record_vote(voter, term, candidate)
+        self.record_vote(voter, term, candidate);
     }
 
     #[doc(hidden)]
     pub fn remember(&self, voter: &std::sync::Arc<str>, term: u64, candidate: Option<&std::sync::Arc<str>>) {
-        self.check_recovered_vote(voter, term, candidate)
+        self.check_recovered_vote(voter, term, candidate);
     }
 
     #[doc(hidden)]
     pub fn agree(&self, node: &std::sync::Arc<str>, kind: &'static str, key: String, value: &str) {
-        self.check_agreement(node, kind, key, value)
+        self.check_agreement(node, kind, key, value);
     }
 
     #[doc(hidden)]
     pub fn rely(&self, node: &std::sync::Arc<str>, kind: &'static str, key: &str, version: (u64, u64)) {
-        self.record_acknowledged(node, kind, key, version)
+        self.record_acknowledged(node, kind, key, version);
     }
 
     #[doc(hidden)]
     pub fn commit_in(&self, node: &std::sync::Arc<str>, index: u64, term: u64, current_term: u64) {
-        self.record_commit_in_term(node, index, term, current_term)
+        self.record_commit_in_term(node, index, term, current_term);
     }
 
     #[doc(hidden)]
     pub fn ended(&self, node: &std::sync::Arc<str>) {
-        self.record_process_reset(node)
+        self.record_process_reset(node);
     }
 }
 
@@ -387,12 +387,12 @@ impl crate::node::pause::PauseGate {
 
     #[doc(hidden)]
     pub fn shut(&self) {
-        self.pause()
+        self.pause();
     }
 
     #[doc(hidden)]
     pub fn open(&self) {
-        self.resume()
+        self.resume();
     }
 
     #[doc(hidden)]

@@ -169,7 +169,7 @@ impl<C> Raft<C> {
         self.observe_term(term);
         match *reply {
             Reply::Vote { asked: requested_term, trial: is_pre_vote, granted: true, .. } => {
-                self.handle_vote_granted(from, requested_term, is_pre_vote)
+                self.handle_vote_granted(from, requested_term, is_pre_vote);
             }
             Reply::Vote { .. } => {}
             Reply::Appended { round, matched, .. } => self.handle_append_reply(from, term, round, Ok(matched)),

@@ -230,7 +230,7 @@ impl Replica {
                 self.pending.replies.push((reply, Reply::Incarnation(self.incarnation)));
             }
             Event::RequestReceived(_, Request::Client(ClientRequest::Done(proposal)), reply) => {
-                self.propose(proposal, reply)
+                self.propose(proposal, reply);
             }
             Event::RequestReceived(_, Request::Client(ClientRequest::Redirects(code)), reply) => {
                 self.pending.last_read_id += 1;

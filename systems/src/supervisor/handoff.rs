@@ -35,7 +35,7 @@ impl Supervisor {
             for child in known_children {
                 match view.action_for(&child) {
                     Action::Start if start_time.elapsed() >= STARTUP_SYNC_DELAY => {
-                        self.restart_child(&child, last_seen.get(&child)).await
+                        self.restart_child(&child, last_seen.get(&child)).await;
                     }
                     Action::HandOff(home) if self.should_hand_off(&child, &home, &view) => {
                         self.spawn_for_child(&child, self.clone().hand_off(child.clone(), home));

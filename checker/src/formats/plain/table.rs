@@ -74,7 +74,7 @@ fn parse_row(line: &[u8], columns: &[Column], compact: &mut CompactHistory) -> O
             Column::End => row.end = parse_u64(cell, 19)?,
             Column::Process => {
                 row.process =
-                    u32::try_from(parse_u64(cell, MAX_EXACT_DIGITS)?).ok().filter(|process| *process < u32::MAX)?
+                    u32::try_from(parse_u64(cell, MAX_EXACT_DIGITS)?).ok().filter(|process| *process < u32::MAX)?;
             }
             _ => {
                 let value = match cell {

@@ -1,7 +1,8 @@
 //! Counts stale reads and lost writes in histories of registers and counters.
 //!
 //! The checkers decide whether a history is legal. These counts show how often clients saw old data, including in
-//! systems that allow it. Both are lower bounds: an operation counts only if no order of concurrent operations excuses it.
+//! systems that allow it. Both are lower bounds: an operation counts only if no order of concurrent operations excuses
+//! it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -73,7 +73,7 @@ fn parse_series(table: &Table) -> Vec<Series> {
         match all_series.last_mut().filter(|line| line.system == row.text("system")) {
             Some(line) => line.messages_per_op.push(per_operation),
             None => {
-                all_series.push(Series { system: row.text("system").to_owned(), messages_per_op: vec![per_operation] })
+                all_series.push(Series { system: row.text("system").to_owned(), messages_per_op: vec![per_operation] });
             }
         }
     }

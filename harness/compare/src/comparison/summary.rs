@@ -151,7 +151,8 @@ impl Summary {
         blocks.iter().map(|block| self.table_for(block).to_plain_text()).collect::<Vec<_>>().join("\n")
     }
 
-    /// Renders a table for wide screens, and one card per system for narrow screens. The page must include `summary.css`.
+    /// Renders a table for wide screens, and one card per system for narrow screens. The page must include
+    /// `summary.css`.
     pub fn html(&self) -> Markup {
         html! {
             div.scroll.side-by-side tabindex="0" role="group" aria-label="Systems side by side" {

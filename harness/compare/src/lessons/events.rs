@@ -170,7 +170,7 @@ fn collect_state_changes<'a>(lesson: &Lesson, hosts: &'a [(String, Vec<(u64, Hos
                 existing_change.last_at_ms = at_ms;
             }
             None => {
-                changes.push(StateChange { last_at_ms: at_ms, first_at_ms: at_ms, nodes: vec![name], before, after })
+                changes.push(StateChange { last_at_ms: at_ms, first_at_ms: at_ms, nodes: vec![name], before, after });
             }
         }
     }

@@ -108,7 +108,7 @@ fn apply_variation(mut plan: Plan, variation: &Variation) -> Plan {
         Variation::WithoutFault => plan.schedule.clear(),
         Variation::FaultDurationMs(ms) => plan.schedule.iter_mut().for_each(|step| step.lasts_ms = *ms),
         Variation::LastRequestAtMs(ms) => {
-            plan.scripts[0].last_mut().into_iter().for_each(|last_op| last_op.at_ms = *ms)
+            plan.scripts[0].last_mut().into_iter().for_each(|last_op| last_op.at_ms = *ms);
         }
         Variation::System(system) => (*system).clone_into(&mut plan.system),
     }

@@ -1,7 +1,7 @@
 //! `latest`, the name of the most recent run in an output directory.
 //!
-//! It is a symbolic link where possible. Windows requires a privilege to create links and some file systems have none, so there it is
-//! a file that contains the run's name. Readers accept both forms on every platform.
+//! It is a symbolic link where possible. Windows requires a privilege to create links and some file systems have none,
+//! so there it is a file that contains the run's name. Readers accept both forms on every platform.
 
 use std::ffi::OsStr;
 use std::path::{Component, Path, PathBuf};
@@ -39,7 +39,8 @@ fn symlink(_target: &OsStr, _link: &Path) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
-/// Replaces a `latest` file in `path` with the run that it names. Other paths, including symbolic links, are returned unchanged.
+/// Replaces a `latest` file in `path` with the run that it names. Other paths, including symbolic links, are returned
+/// unchanged.
 pub fn resolve_latest(path: &Path) -> PathBuf {
     let resolved = path.ancestors().find_map(|ancestor| {
         let mut run = named_run(ancestor)?;

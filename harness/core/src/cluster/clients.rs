@@ -1,4 +1,5 @@
-//! The parts of a config file that describe the clients: the workload tables, the client program and the retry settings.
+//! The parts of a config file that describe the clients: the workload tables, the client program and the retry
+//! settings.
 
 use std::num::NonZeroU8;
 use std::time::Duration;

@@ -88,7 +88,8 @@ pub struct ProgramCluster {
     /// Overrides for individual nodes, keyed by node name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub node: BTreeMap<String, NodeOverride>,
-    /// The `services` key: supporting programs that get no client requests. `[services.guard]` runs on guard1, guard2, ….
+    /// The `services` key: supporting programs that get no client requests. `[services.guard]` runs on guard1, guard2,
+    /// ….
     #[serde(alias = "services", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub also: BTreeMap<String, ExtraNodes>,
     /// The template that formats each node in `{peers}` and `{cluster}`.
@@ -100,7 +101,8 @@ pub struct ProgramCluster {
     /// The port that clients connect to.
     #[serde(default = "http")]
     pub port: u16,
-    /// The `health_check` key: the request that succeeds once a node is ready. By default, a node only has to accept connections.
+    /// The `health_check` key: the request that succeeds once a node is ready. By default, a node only has to accept
+    /// connections.
     #[serde(alias = "health_check", default, skip_serializing_if = "Option::is_none")]
     pub ready: Option<Request>,
     /// The `startup_timeout` key: when the main phase begins, in simulated time. Every node must be ready by then.

@@ -30,7 +30,8 @@ impl ProgramCluster {
             (None, None) => None,
         };
         Mounts {
-            // A capsule can be replayed where its config file's directory does not exist, if the commands do not use that directory.
+            // A capsule can be replayed where its config file's directory does not exist, if the commands do not use
+            // that directory.
             project: project
                 .filter(|project| project.is_absolute() && project.is_dir() && !is_system_directory(project)),
             shared: self.share.iter().map(|directory| self.config_dir().join(directory)).collect(),

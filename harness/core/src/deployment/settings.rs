@@ -23,7 +23,8 @@ pub struct Settings {
     pub no_replay_reason: Option<&'static str>,
     /// The nodes run in the engine. A capsule records the engine's version, and a report lists the engine's limits.
     pub uses_engine: bool,
-    /// A run needs much more CPU time than its recording shows, so shrinking and campaigns use larger, real-time limits.
+    /// A run needs much more CPU time than its recording shows, so shrinking and campaigns use larger, real-time
+    /// limits.
     pub has_expensive_runs: bool,
     /// The nodes need the time before the main phase to start, so shrinking does not remove that time.
     pub needs_startup_time: bool,

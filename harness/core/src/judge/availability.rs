@@ -1,7 +1,7 @@
 //! Checks that a run answered enough requests to count as a pass.
 //!
-//! A consistency checker only sees successful operations, so a system that hardly responds never contradicts it. Only the main phase
-//! counts here, because setup operations and final reads are retried until they succeed.
+//! A consistency checker only sees successful operations, so a system that hardly responds never contradicts it. Only
+//! the main phase counts here, because setup operations and final reads are retried until they succeed.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -93,7 +93,8 @@ impl<'h> MainPhase<'h> {
         })
     }
 
-    /// Returns the first operation type that timed out more often than not, with its number of operations and its timeouts.
+    /// Returns the first operation type that timed out more often than not, with its number of operations and its
+    /// timeouts.
     fn mostly_timed_out(&self) -> Option<(&str, usize, Vec<Operation<'h>>)> {
         let mut by_type: BTreeMap<&str, (usize, Vec<Operation<'h>>)> = BTreeMap::new();
         for operation in &self.operations {

@@ -53,7 +53,8 @@ pub(super) fn find_misconfiguration(case: &Case, recording: &Recording, has_viol
         .or_else(|| if has_violation { run.check_cluster_formed() } else { run.unreadable_final_reads() })
 }
 
-/// Reports a response that exceeded a limit before any fault. The client then closes the connection, which can crash the server.
+/// Reports a response that exceeded a limit before any fault. The client then closes the connection, which can crash
+/// the server.
 pub(super) fn oversized_response(case: &Case, recording: &Recording) -> Option<String> {
     let operations = recording.history.operations().ok()?;
     let (completion, error) = operations.iter().find_map(|operation| {

@@ -1,7 +1,7 @@
 //! Finds the exception and its stack trace in the output of a program that crashed.
 //!
-//! The supported runtimes are Python, Rust, Go, Java, Node.js, Erlang and Elixir. Other runtimes are recognized if they print an error
-//! followed by indented `at` lines, as .NET does.
+//! The supported runtimes are Python, Rust, Go, Java, Node.js, Erlang and Elixir. Other runtimes are recognized if they
+//! print an error followed by indented `at` lines, as .NET does.
 
 use std::ops::Range;
 use std::time::Duration;

@@ -30,7 +30,8 @@ pub(super) fn has_fast_links(case: &Case) -> bool {
     case.latencies.iter().all(|link| link.ms <= max_latency_ms)
 }
 
-/// Returns whether the client gave up waiting. The outcome does not show this, because a read that times out ends in `fail`.
+/// Returns whether the client gave up waiting. The outcome does not show this, because a read that times out ends in
+/// `fail`.
 pub(super) fn timed_out(operation: &Operation<'_>, deadline: Duration) -> bool {
     let reached_deadline = |completion: &Event| completion.time.saturating_sub(operation.invocation.time) >= deadline;
     !matches!(operation.outcome(), Outcome::Ok(_)) && operation.completion.is_none_or(reached_deadline)

@@ -185,8 +185,8 @@ mod tests {
         };
         let case = Case::generate(1, &config, &Registry::builtin()).expect("the names are known");
         assert!(!case.syncs_ms.is_empty(), "`uneven-disks` slows some disks");
-        let syncs_ms = BTreeMap::from([("n2".to_owned(), 60)]);
-        let case = case.with_plan(Plan { syncs_ms, ..case.plan.clone() }).expect("a slow disk is valid");
+        let sync_times = BTreeMap::from([("n2".to_owned(), 60)]);
+        let case = case.with_plan(Plan { syncs_ms: sync_times, ..case.plan.clone() }).expect("a slow disk is valid");
         let recording = simulate::run(&case).expect("the system needs no engine");
         let operations = recording.history.operations().expect("every completion has an invocation");
         let mut min_latencies: BTreeMap<&str, Duration> = BTreeMap::new();

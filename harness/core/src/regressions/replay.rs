@@ -61,7 +61,7 @@ pub fn replay_with_variations(
             match run {
                 VariationOutcome::Reproduced(trial) => reproduction = Some((number, *trial)),
                 VariationOutcome::NotReproduced(unmet) if unmet.len() < unmet_conditions.len() => {
-                    unmet_conditions = unmet
+                    unmet_conditions = unmet;
                 }
                 VariationOutcome::NotReproduced(_) => {}
             }

@@ -112,8 +112,8 @@ impl Size {
         }
     }
 
-    /// Describes the change in faults and operations since `before`, such as `from 32 faults and 900 operations to 1 fault and 2
-    /// operations`. Counts that did not change are omitted. Returns `None` if neither count changed.
+    /// Describes the change in faults and operations since `before`, such as `from 32 faults and 900 operations to 1
+    /// fault and 2 operations`. Counts that did not change are omitted. Returns `None` if neither count changed.
     #[doc(hidden)]
     pub fn describe_change_from(&self, before: &Size) -> Option<String> {
         let counts = [(before.faults, self.faults, "fault"), (before.operations, self.operations, "operation")];

@@ -1,7 +1,8 @@
 //! Runs candidate plans and finds the first candidate that reproduces the failure.
 //!
-//! Candidates run in parallel, but their results are applied in order, and results after the first success are discarded. The chosen
-//! candidate, the number of runs and the work spent therefore do not depend on the number of jobs or on the speed of the machine.
+//! Candidates run in parallel, but their results are applied in order, and results after the first success are
+//! discarded. The chosen candidate, the number of runs and the work spent therefore do not depend on the number of jobs
+//! or on the speed of the machine.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};
@@ -90,7 +91,8 @@ impl<'a> Oracle<'a> {
         Oracle { case, signature, must_be_conclusive, options, max_work, start_time: now(), state: Mutex::default() }
     }
 
-    /// Returns the index and the run of the first valid candidate that reproduces the failure, if one is found within the limits.
+    /// Returns the index and the run of the first valid candidate that reproduces the failure, if one is found within
+    /// the limits.
     pub(crate) fn find_first_failing(
         &self,
         candidates: impl Iterator<Item = Plan> + Send,
@@ -207,7 +209,8 @@ impl<'a> Oracle<'a> {
         self.start_time.elapsed() + runs * run_duration < self.options.budget && !(self.options.stop)()
     }
 
-    /// Returns whether the search has to end. If runs are slow, the last quarter of the time budget is left to the experiments.
+    /// Returns whether the search has to end. If runs are slow, the last quarter of the time budget is left to the
+    /// experiments.
     fn is_out_of_time(&self) -> bool {
         let is_in_last_quarter = self.start_time.elapsed() > self.options.budget / 4 * 3;
         if !self.has_time_for(DETERMINISM_CHECK_RUNS + if is_in_last_quarter { RESERVED_EXPERIMENT_RUNS } else { 1 }) {

@@ -1,5 +1,5 @@
-//! A deterministic measure of the cost of a run. It limits the shrinking of simulated systems, so that the result is the same on every
-//! machine.
+//! A deterministic measure of the cost of a run. It limits the shrinking of simulated systems, so that the result is
+//! the same on every machine.
 
 use crate::pipeline::Trial;
 
@@ -18,7 +18,8 @@ const COST_PER_MESSAGE_EVENT: u64 = 4;
 /// The cost of recording and checking an event of the history.
 const COST_PER_HISTORY_EVENT: u64 = 10;
 
-/// Returns the cost of a run. The unit is the cost of advancing one idle host by one tick, which is a few microseconds in a release build.
+/// Returns the cost of a run. The unit is the cost of advancing one idle host by one tick, which is a few microseconds
+/// in a release build.
 pub fn run_cost(trial: &Trial) -> u64 {
     let Trial { case, recording, .. } = trial;
     let ticks = u64::try_from(recording.simulated.as_millis()).unwrap_or(u64::MAX) / case.tick_ms.max(1);

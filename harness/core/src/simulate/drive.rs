@@ -138,7 +138,7 @@ impl<'p> FaultQueue<'p> {
         for step in schedule.iter().filter(|step| step.at_ms < length_ms) {
             let max_delay_ms = step.latest_start_ms(length_ms) - step.at_ms;
             let mut enqueue = |at_ms, transition, max_delay_ms| {
-                fault_queue.push(at_ms, FaultEvent { transition, step, deadline_ms: at_ms + max_delay_ms })
+                fault_queue.push(at_ms, FaultEvent { transition, step, deadline_ms: at_ms + max_delay_ms });
             };
             enqueue(step.at_ms, Transition::Begin, max_delay_ms);
             for (from_ms, to_ms) in step.pulses(length_ms) {

@@ -1,7 +1,8 @@
 //! Limits the total size of oversized results in the history of a run with real programs.
 //!
-//! Each response has a size limit of its own, but thousands of large responses would still fill the memory. Clients write short values,
-//! and a correct list has at most one element for each earlier event. Only the bytes beyond that allowance count.
+//! Each response has a size limit of its own, but thousands of large responses would still fill the memory. Clients
+//! write short values, and a correct list has at most one element for each earlier event. Only the bytes beyond that
+//! allowance count.
 
 use std::sync::Arc;
 
@@ -28,7 +29,8 @@ pub(super) struct OversizedResults {
 }
 
 impl OversizedResults {
-    /// Counts the events that are new since the last call. The error names the node that exceeded the limit, and the limit.
+    /// Counts the events that are new since the last call. The error names the node that exceeded the limit, and the
+    /// limit.
     pub(super) fn count(&mut self, events: &[Event]) -> Result<(), (Arc<str>, String)> {
         for (index, event) in events.iter().enumerate().skip(self.counted_events) {
             let (value_bytes, elements) = measure(&event.value);

@@ -120,7 +120,8 @@ impl Connections {
             steps.iter().map(|&(request, intent, args)| Interpreter { request, intent, key: args.key, version });
         match self.clients_for(first_request, location).sql.run(node, dialect, &queries).await {
             Ok(results) => {
-                // The transaction has committed, so a step that reports a failure cannot make the whole transaction `fail`.
+                // The transaction has committed, so a step that reports a failure cannot make the whole transaction
+                // `fail`.
                 let to_indeterminate = |error: AttemptError| match error.into() {
                     CallError::NotSent(reason) | CallError::Refused(reason) | CallError::Lost(reason) => {
                         AttemptError::Final(CallError::Lost(reason))

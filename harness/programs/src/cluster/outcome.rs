@@ -1,7 +1,8 @@
 //! The rules for `ok`, `fail` and `info` that all protocols share.
 //!
-//! A write is `ok` only if it certainly took effect, and `fail` only if it certainly did not. Every other write is `info`. The modules
-//! in `protocol` classify statuses and error codes. This module applies the config's overrides and interprets returned values.
+//! A write is `ok` only if it certainly took effect, and `fail` only if it certainly did not. Every other write is
+//! `info`. The modules in `protocol` classify statuses and error codes. This module applies the config's overrides and
+//! interprets returned values.
 
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;

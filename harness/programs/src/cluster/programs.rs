@@ -48,7 +48,8 @@ struct ProgramTemplates<'c> {
 }
 
 impl ClusterView<'_> {
-    /// Returns the program of each of `nodes` with its placeholders filled in. `{here}` is the config file's directory on the host.
+    /// Returns the program of each of `nodes` with its placeholders filled in. `{here}` is the config file's directory
+    /// on the host.
     pub(crate) fn programs(&self, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
         self.programs_for_run(RunContext { nodes, seed, config_dir: &self.config_dir() })
     }

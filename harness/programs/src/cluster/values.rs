@@ -138,7 +138,8 @@ pub(super) fn missing_pointer_error(json: &Json, example: &str) -> CallError {
     ))
 }
 
-/// Returns the elements of a list. The list may be JSON, SQL rows, a PostgreSQL array or separated text, nested in any way.
+/// Returns the elements of a list. The list may be JSON, SQL rows, a PostgreSQL array or separated text, nested in any
+/// way.
 pub(super) fn decode_list(response: Option<Json>) -> Result<Vec<Json>, CallError> {
     let mut items = Vec::new();
     let json = parse_embedded_json(response.unwrap_or_default())?;

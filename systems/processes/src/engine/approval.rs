@@ -1,7 +1,8 @@
 //! Calls that the engine has approved, but that the kernel has not executed yet.
 //!
-//! A turn may end between the two. Other threads then run first, and may invalidate the reason for the approval. For example, another thread
-//! may read the byte that made a pipe ready, and the approved `read` would block the whole cluster in the kernel.
+//! A turn may end between the two. Other threads then run first, and may invalidate the reason for the approval. For
+//! example, another thread may read the byte that made a pipe ready, and the approved `read` would block the whole
+//! cluster in the kernel.
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call};

@@ -27,11 +27,11 @@ enum WaitTarget {
 }
 
 impl WaitRequest {
-    fn matches(&self, pid: i32, pgid: i32) -> bool {
+    fn matches(&self, pid: i32, process_group: i32) -> bool {
         match self.target {
             WaitTarget::Any => true,
             WaitTarget::Process(target_id) => pid == target_id,
-            WaitTarget::Group(target_id) => pgid == target_id,
+            WaitTarget::Group(target_id) => process_group == target_id,
         }
     }
 }

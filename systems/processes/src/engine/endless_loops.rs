@@ -1,9 +1,9 @@
 //! Proves that a loop cannot end unless another thread changes memory, as in `while (!stop) rounds++`.
 //!
-//! The proof executes rounds of the loop by single-stepping, and undoes them afterwards. A value that differs after a round is
-//! [tainted](Taint), and so is everything computed from it. Both sides of a branch on a tainted value are executed. If every path comes back
-//! to the first instruction with all untainted values unchanged, the loop is endless whatever the tainted values are. Anything that the
-//! analysis does not understand makes the proof fail.
+//! The proof executes rounds of the loop by single-stepping, and undoes them afterwards. A value that differs after a
+//! round is [tainted](Taint), and so is everything computed from it. Both sides of a branch on a tainted value are
+//! executed. If every path comes back to the first instruction with all untainted values unchanged, the loop is endless
+//! whatever the tainted values are. Anything that the analysis does not understand makes the proof fail.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -59,7 +59,8 @@ struct Explorer {
     factory: InstructionInfoFactory,
 }
 
-/// Tries to prove that a stopped thread is in an endless loop. The thread's registers and memory are unchanged afterwards.
+/// Tries to prove that a stopped thread is in an endless loop. The thread's registers and memory are unchanged
+/// afterwards.
 pub(crate) fn prove_endless(tid: Pid, start: Registers) -> Result<EndlessLoop, Unproven> {
     let factory = InstructionInfoFactory::new();
     let mut explorer = Explorer { tid, start, undo_log: Vec::new(), steps_left: MAX_STEPS, factory };

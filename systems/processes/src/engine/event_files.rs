@@ -1,7 +1,8 @@
 //! The lifetime of timerfds and signalfds, which the engine emulates with eventfds.
 //!
-//! The engine keeps the state of each under one descriptor of one process, its home. Programs can duplicate that descriptor without the
-//! engine noticing, so duplicates are recognized by the eventfd's id. When the home is closed, the state moves to a remaining duplicate.
+//! The engine keeps the state of each under one descriptor of one process, its home. Programs can duplicate that
+//! descriptor without the engine noticing, so duplicates are recognized by the eventfd's id. When the home is closed,
+//! the state moves to a remaining duplicate.
 
 use std::fs;
 use std::os::fd::OwnedFd;

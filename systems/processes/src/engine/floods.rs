@@ -1,6 +1,7 @@
 //! Ends a run before a program's output fills the host's memory or disk.
 //!
-//! TCP has flow control, so a fast sender waits. Logs, standard output and datagrams have none, so they are counted here.
+//! TCP has flow control, so a fast sender waits. Logs, standard output and datagrams have none, so they are counted
+//! here.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,8 +12,8 @@ use crate::error::Error;
 use crate::output_limits::{MAX_LOG_BYTES, MAX_UNREAD_INPUT_BYTES, input_limit_message, log_limit_message};
 use crate::program::NodeId;
 
-/// The maximum number of bytes of standard output and datagrams that all programs produce at one instant of virtual time.
-/// These bytes stay in memory until [`Engine::run`] returns.
+/// The maximum number of bytes of standard output and datagrams that all programs produce at one instant of virtual
+/// time. These bytes stay in memory until [`Engine::run`] returns.
 const MAX_BURST_BYTES: u64 = 64 << 20;
 
 /// Counts the output that has no flow control.

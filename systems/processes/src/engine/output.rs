@@ -46,7 +46,8 @@ impl Engine {
         }
     }
 
-    /// Removes the name `log` from the captured output when a program refers to that name. Returns whether the name was removed.
+    /// Removes the name `log` from the captured output when a program refers to that name. Returns whether the name was
+    /// removed.
     pub(crate) fn hide_output(&mut self, node: NodeId, file: &ResolvedPath) -> bool {
         let node = &mut self.nodes[node.0];
         if node.disk.hides_log || file.logical.as_os_str().as_encoded_bytes() != VISIBLE_LOG.as_bytes() {

@@ -1,8 +1,8 @@
 //! Blocking transfers that take several steps, because the kernel must never block.
 //!
-//! Between two steps, the thread is at its original call with its original arguments, and only [`Partial`] records the progress. A signal
-//! handler, a timeout or an error ends the call with the number of bytes transferred so far, as on Linux. So a thread never has more than
-//! one transfer in progress, even if a signal handler starts another.
+//! Between two steps, the thread is at its original call with its original arguments, and only [`Partial`] records the
+//! progress. A signal handler, a timeout or an error ends the call with the number of bytes transferred so far, as on
+//! Linux. So a thread never has more than one transfer in progress, even if a signal handler starts another.
 
 use std::os::fd::OwnedFd;
 use std::rc::Rc;

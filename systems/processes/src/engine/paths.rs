@@ -92,7 +92,8 @@ impl Engine {
         self.rewrite_paths(call, arguments, files)
     }
 
-    /// Prepares the file behind `dirfd` for a call that modifies it. Returns a file if the kernel must be given its path.
+    /// Prepares the file behind `dirfd` for a call that modifies it. Returns a file if the kernel must be given its
+    /// path.
     fn prepare_descriptor(&mut self, call: &Call, argument: PathArgument) -> Result<Option<ResolvedPath>, CallError> {
         if argument.dirfd != AT_FDCWD {
             return self.reopen_privately(call, argument.dirfd).map(|()| None);

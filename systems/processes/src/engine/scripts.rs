@@ -1,7 +1,8 @@
-//! Executes programs and scripts that the kernel would not find on its own, because they are in the node's private file system.
+//! Executes programs and scripts that the kernel would not find on its own, because they are in the node's private file
+//! system.
 //!
-//! The kernel copies the path that it executes to the new stack, where its length shifts every address. The engine therefore executes
-//! a symbolic link whose path is the same in every run and in every checkout.
+//! The kernel copies the path that it executes to the new stack, where its length shifts every address. The engine
+//! therefore executes a symbolic link whose path is the same in every run and in every checkout.
 
 use std::ffi::OsStr;
 use std::fs::{self, File};
@@ -71,7 +72,8 @@ impl Engine {
     }
 }
 
-/// Lays out an `argv` array, its strings and the path for memory that starts at `start`. Also returns the address of the path.
+/// Lays out an `argv` array, its strings and the path for memory that starts at `start`. Also returns the address of
+/// the path.
 fn encode_exec_arguments(launch: &Launch, original_arguments: &[u64], start: u64) -> (Vec<u8>, u64) {
     let strings_start = start + 8 * (launch.interpreter_arguments.len() + original_arguments.len() + 1) as u64;
     let (mut pointers, mut strings) = (Vec::new(), Vec::new());
@@ -128,7 +130,8 @@ impl Node {
         Ok(Some(Launch { path: path.into_os_string().into_encoded_bytes(), interpreter_arguments }))
     }
 
-    /// Creates the symbolic link to execute, and returns the path by which the program reaches it. The link's name becomes the process name.
+    /// Creates the symbolic link to execute, and returns the path by which the program reaches it. The link's name
+    /// becomes the process name.
     fn link_program(&self, name: &OsStr, target: &Path) -> io::Result<PathBuf> {
         let directory = self.system_dir().join(LINKS);
         let link = directory.join(name);
@@ -149,7 +152,8 @@ impl Node {
         Some(self.files.resolve_logical(self.files.logical_path(&target).0))
     }
 
-    /// Returns a path to the node's system directory that is short, is the same in every run, and works in the node's processes.
+    /// Returns a path to the node's system directory that is short, is the same in every run, and works in the node's
+    /// processes.
     pub(crate) fn short_system_path(&self) -> PathBuf {
         Path::new(NODE_DIR_PATH).join("..").join(SYSTEM_DIR).join(&self.machine.name)
     }

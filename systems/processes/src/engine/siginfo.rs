@@ -74,7 +74,7 @@ impl Siginfo {
     }
 
     /// Converts the information to a `signalfd_siginfo`.
-    pub(crate) fn to_signalfd_siginfo(&self) -> [u8; 128] {
+    pub(crate) fn to_signalfd_siginfo(self) -> [u8; 128] {
         let mut info = [0; 128];
         let mut copy = |from: usize, to: usize, length: usize| {
             info[to..to + length].copy_from_slice(&self.0[from..from + length]);

@@ -41,7 +41,8 @@ const MAX_LOOP_INSTRUCTIONS: usize = 1000;
 /// memory, because the comparison would change the flags.
 const CONFIRMATION_ITERATIONS: usize = 16;
 
-/// After the first preemption on a node, the run is already nondeterministic. Later preemptions come after this much CPU time.
+/// After the first preemption on a node, the run is already nondeterministic. Later preemptions come after this much
+/// CPU time.
 const REPEATED_PREEMPTION_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The missing feature that is reported at a node's first preemption.
@@ -322,7 +323,8 @@ fn read_registers(tid: Pid) -> Result<Registers, Error> {
     Ok(Registers { eflags: current.eflags & !RESUME_FLAG, ..current })
 }
 
-/// Returns whether a `SIGTRAP` comes from single-stepping or a debug register, and not from an `int3` instruction or another thread.
+/// Returns whether a `SIGTRAP` comes from single-stepping or a debug register, and not from an `int3` instruction or
+/// another thread.
 fn is_step(tid: Pid) -> bool {
     ptrace::getsiginfo(tid).is_ok_and(|info| info.si_code > 0 && info.si_code != libc::SI_KERNEL)
 }

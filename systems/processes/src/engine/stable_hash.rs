@@ -1,7 +1,8 @@
 //! Hashes whose values programs can observe, and which therefore must never change.
 //!
-//! The standard library specifies neither its hash function nor the bytes that a `Hash` implementation feeds to it. This module fixes both:
-//! SipHash-1-3 with a zero key, over an explicit encoding. Stored capsules depend on these values.
+//! The standard library specifies neither its hash function nor the bytes that a `Hash` implementation feeds to it.
+//! This module fixes both: SipHash-1-3 with a zero key, over an explicit encoding. Stored capsules depend on these
+//! values.
 
 use std::net::{IpAddr, SocketAddr};
 

@@ -170,7 +170,8 @@ fn install_reserved_fds<const N: usize>(mut pairs: [(RawFd, RawFd); N]) -> Resul
     Ok(())
 }
 
-/// Raises this process's soft limit on descriptors to the hard limit. The engine holds descriptors for every connection of every node.
+/// Raises this process's soft limit on descriptors to the hard limit. The engine holds descriptors for every connection
+/// of every node.
 pub(crate) fn raise_descriptor_limit() {
     if let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_NOFILE)
         && soft < hard

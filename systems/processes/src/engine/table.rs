@@ -81,7 +81,8 @@ impl Engine {
         Ok(Action::KernelThen(call.with_args(|args| args[1] = u64::from(lower_range_end)), ExitAction::Restore))
     }
 
-    /// Handles a call that sets or clears `O_NONBLOCK`. The flag belongs to the open file, which other descriptors may share.
+    /// Handles a call that sets or clears `O_NONBLOCK`. The flag belongs to the open file, which other descriptors may
+    /// share.
     fn set_nonblocking(&mut self, call: &Call, enable: bool) -> Result<Action, CallError> {
         let Descriptor { kind, inode, event_id, nonblocking, .. } = self.descriptor(call, call.int_arg(0))?;
         if nonblocking == enable || matches!(kind, Kind::File | Kind::Random | Kind::Output) {
@@ -96,8 +97,8 @@ impl Engine {
                 process.descriptors.iter().filter(|(_, descriptor)| is_related(descriptor)).map(|(&fd, _)| (id, fd)),
             );
         }
-        // A socket has one open file. Other inodes may have several, such as the two ends of a pipe, and then only the kernel knows which
-        // descriptors the call affects.
+        // A socket has one open file. Other inodes may have several, such as the two ends of a pipe, and then only the
+        // kernel knows which descriptors the call affects.
         let needs_kernel_query = kind != Kind::Socket && related.len() > 1;
         let result =
             needs_kernel_query.then(|| self.inject_syscall(call, call.number.id() as u64, call.args)).transpose()?;

@@ -29,7 +29,8 @@ pub(crate) struct Taint {
 }
 
 impl Step {
-    /// Decodes the instruction at `rip`. Returns `None` if its effects are not limited to general registers and a known range of memory.
+    /// Decodes the instruction at `rip`. Returns `None` if its effects are not limited to general registers and a known
+    /// range of memory.
     pub(crate) fn decode(factory: &mut InstructionInfoFactory, memory: Memory, registers: &Registers) -> Option<Step> {
         use Mnemonic::{Cpuid, Popfq, Pushfq, Rdpid, Rdrand, Rdseed, Rdtsc, Rdtscp, Syscall, Sysenter};
         let code = memory.read::<15>(registers.rip).ok()?;

@@ -60,7 +60,8 @@ pub(crate) struct Thread {
     /// The reason that the kernel may execute the call at which the thread is stopped. It is cleared when the thread
     /// resumes.
     pub(crate) approval: Option<Approval>,
-    /// A signal arrived while the thread was runnable. If the thread starts to wait instead of running, the signal must end that wait.
+    /// A signal arrived while the thread was runnable. If the thread starts to wait instead of running, the signal must
+    /// end that wait.
     pub(crate) has_signal: bool,
     /// Whether the kernel is executing a call that the watchdog's signal could interrupt. The watchdog waits for such a
     /// call to return.

@@ -134,7 +134,8 @@ impl Watchdog {
         *lock(&self.state.running_thread) = Some(RunningThread { tid, interruptible, interrupted_after: None });
     }
 
-    /// Records that the thread has stopped. If the watchdog has interrupted it, returns how much CPU time it had used without a stop.
+    /// Records that the thread has stopped. If the watchdog has interrupted it, returns how much CPU time it had used
+    /// without a stop.
     pub(crate) fn record_stop(&self, is_own_stop: bool) -> Option<Duration> {
         let mut thread = lock(&self.state.running_thread);
         #[cfg(test)]

@@ -114,7 +114,7 @@ impl Carrier {
                 }
                 ScheduledStep::ConnectTimeout(_) => {}
                 ScheduledStep::Datagram { from, to, bytes } => {
-                    self.deliver_datagram(now, (from, to), &bytes, hosts, links)
+                    self.deliver_datagram(now, (from, to), &bytes, hosts, links);
                 }
                 ScheduledStep::Refused { from, to } => {
                     if let Some(&node) = self.hosts.get(from.ip()) {

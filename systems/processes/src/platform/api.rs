@@ -18,11 +18,11 @@ type Backend = std::convert::Infallible;
 /// A cluster of real programs that the caller steps through virtual time.
 ///
 /// Call [`run`](Engine::run) until all threads are blocked, and handle the [events](Event) as the network would. Then
-/// [advance](Engine::advance_to) the clock to the [next timer](Engine::next_timer) or the next network delivery, and repeat. The programs
-/// are killed when the engine is dropped or its thread exits.
+/// [advance](Engine::advance_to) the clock to the [next timer](Engine::next_timer) or the next network delivery, and
+/// repeat. The programs are killed when the engine is dropped or its thread exits.
 ///
-/// An engine cannot move to another thread, because ptrace ties a program to the thread that traces it. That thread should have no
-/// other child processes while the engine runs.
+/// An engine cannot move to another thread, because ptrace ties a program to the thread that traces it. That thread
+/// should have no other child processes while the engine runs.
 ///
 /// The type exists on every platform, but [`Engine::new`] succeeds only on native x86-64 Linux.
 #[derive(Debug)]
@@ -32,7 +32,8 @@ pub struct Engine {
     not_send: PhantomData<*const ()>,
 }
 
-/// Expands to a block that evaluates `$linux` on x86-64 Linux and `$other` elsewhere. The unused expression is not compiled.
+/// Expands to a block that evaluates `$linux` on x86-64 Linux and `$other` elsewhere. The unused expression is not
+/// compiled.
 macro_rules! by_platform {
     ($linux:expr, $other:expr) => {{
         #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -77,21 +78,21 @@ impl Engine {
         backend.map(|backend| Engine { backend, not_send: PhantomData })
     }
 
-    /// Returns whether address space randomization can be turned off. Docker's default seccomp profile prevents that, and runs then
-    /// differ wherever a program's behavior depends on its addresses.
+    /// Returns whether address space randomization can be turned off. Docker's default seccomp profile prevents that,
+    /// and runs then differ wherever a program's behavior depends on its addresses.
     pub fn can_disable_aslr() -> bool {
         by_platform!(Backend::can_disable_aslr(), false)
     }
 
     /// Runs `work` while no engine in this process is running. Use it to spawn a process of your own:
-    /// `Engine::between_runs(|| command.output())`. Otherwise the child briefly inherits the descriptors of engines on other threads,
-    /// which makes their runs nondeterministic.
+    /// `Engine::between_runs(|| command.output())`. Otherwise the child briefly inherits the descriptors of engines on
+    /// other threads, which makes their runs nondeterministic.
     pub fn between_runs<T>(work: impl FnOnce() -> T) -> T {
         by_platform!(Backend::between_runs(work), work())
     }
 
-    /// Runs `work`, which calls [`Engine::run`] repeatedly, and saves CPU time by keeping the thread set up between the calls. Results
-    /// do not change. `work` may read clocks, but must not spawn processes except through the engine.
+    /// Runs `work`, which calls [`Engine::run`] repeatedly, and saves CPU time by keeping the thread set up between the
+    /// calls. Results do not change. `work` may read clocks, but must not spawn processes except through the engine.
     pub fn with_batched_runs<T>(work: impl FnOnce() -> T) -> T {
         by_platform!(Backend::with_batched_runs(work), work())
     }
@@ -110,7 +111,8 @@ impl Engine {
         fn is_off(&Engine, node: NodeId) -> bool;
         /// Returns the working directory in which a node's programs start.
         fn node_dir(&Engine, node: NodeId) -> &Path;
-        /// Returns the file that receives a node's standard output and standard error. It exists once a program has started.
+        /// Returns the file that receives a node's standard output and standard error. It exists once a program has
+        /// started.
         fn output(&Engine, node: NodeId) -> PathBuf;
         /// Appends to the standard input of a node's program. Does nothing if the program has exited.
         fn write_input(&mut Engine, node: NodeId, bytes: &[u8]);
@@ -120,8 +122,8 @@ impl Engine {
 
     // Time.
     forward! {
-        /// Sets the wall clock time at which the run begins, measured from the Unix epoch. The default is a day in November 2023.
-        /// Call it before starting any program. The date is an input to the run, like the seed.
+        /// Sets the wall clock time at which the run begins, measured from the Unix epoch. The default is a day in
+        /// November 2023. Call it before starting any program. The date is an input to the run, like the seed.
         fn set_date(&mut Engine, since_epoch: Duration);
         /// Returns the virtual time since the cluster was created.
         fn now(&Engine) -> Duration;
@@ -133,8 +135,8 @@ impl Engine {
 
     // The network.
     forward! {
-        /// Opens a connection from `from` to a program that listens on `port`. For a connection between two programs, pass the address
-        /// from [`Event::Dials`], so that the engine can pair the two ends and apply backpressure.
+        /// Opens a connection from `from` to a program that listens on `port`. For a connection between two programs,
+        /// pass the address from [`Event::Dials`], so that the engine can pair the two ends and apply backpressure.
         fn dial(&mut Engine, node: NodeId, port: u16, from: SocketAddrV4) -> Result<End, Refusal>;
         /// Completes a program's outgoing connection.
         fn connected(&mut Engine, end: End) -> Result<(), Error>;
@@ -144,11 +146,13 @@ impl Engine {
         fn deliver(&mut Engine, end: End, bytes: &[u8]);
         /// Returns whether the program's socket accepted the last delivery.
         fn is_open(&Engine, end: End) -> bool;
-        /// Returns the number of [delivered](Engine::deliver) bytes that do not yet fit in the program's receive buffer.
+        /// Returns the number of [delivered](Engine::deliver) bytes that do not yet fit in the program's receive
+        /// buffer.
         fn unread_bytes(&Engine, end: End) -> usize;
         /// Signals to a program that its peer has finished sending.
         fn finish(&mut Engine, end: End);
-        /// Resets a connection, so that the program's next read or write fails. A pending connection is reset once it is accepted.
+        /// Resets a connection, so that the program's next read or write fails. A pending connection is reset once it
+        /// is accepted.
         fn reset(&mut Engine, end: End) -> Result<(), Error>;
         /// Ends a connection whose peer no longer responds. The program sees `ETIMEDOUT`.
         fn expire(&mut Engine, end: End) -> Result<(), Error>;
@@ -159,8 +163,9 @@ impl Engine {
         fn enable_flow_control(&mut Engine, end: End);
         /// Acknowledges bytes that a program sent after [`Engine::enable_flow_control`].
         fn acknowledge_sent(&mut Engine, end: End, bytes: usize);
-        /// Delivers a datagram to a node. Returns `false` if no socket receives it, which the caller reports to the sender with
-        /// [`Engine::datagram_refused`]. A node without power drops the datagram silently, and the result is `true`.
+        /// Delivers a datagram to a node. Returns `false` if no socket receives it, which the caller reports to the
+        /// sender with [`Engine::datagram_refused`]. A node without power drops the datagram silently, and the result
+        /// is `true`.
         fn deliver_datagram(&mut Engine, node: NodeId, from: SocketAddrV4, to: SocketAddrV4, bytes: &[u8]) -> bool;
         /// Reports that a program's datagram was refused. If the socket is connected to that peer, its next call fails.
         fn datagram_refused(&mut Engine, node: NodeId, from: SocketAddrV4, to: SocketAddrV4);
@@ -176,16 +181,18 @@ impl Engine {
         fn resume(&mut Engine, node: NodeId);
         /// Offsets a node's wall clock from the true time. A negative offset sets the clock back.
         fn set_clock(&mut Engine, node: NodeId, ahead_ms: i64);
-        /// Schedules a node's threads in a random order seeded by `seed`, and delays some of them, as a kernel might. `None` restores
-        /// the default order.
+        /// Schedules a node's threads in a random order seeded by `seed`, and delays some of them, as a kernel might.
+        /// `None` restores the default order.
         fn interleave(&mut Engine, node: NodeId, seed: Option<u64>) -> Result<(), Error>;
-        /// Cuts a node's power without notifying its peers, and returns the number of bytes lost. Files and directories revert to their
-        /// last sync, plus `torn_permille` thousandths of the later changes, in whole sectors. In-memory file systems are emptied.
+        /// Cuts a node's power without notifying its peers, and returns the number of bytes lost. Files and directories
+        /// revert to their last sync, plus `torn_permille` thousandths of the later changes, in whole sectors.
+        /// In-memory file systems are emptied.
         fn lose_power(&mut Engine, node: NodeId, torn_permille: u16) -> Result<u64, Error>;
-        /// Kills a node without notifying its peers, deletes all its files except `log`, and returns the number of bytes lost.
+        /// Kills a node without notifying its peers, deletes all its files except `log`, and returns the number of
+        /// bytes lost.
         fn replace_disk(&mut Engine, node: NodeId) -> Result<u64, Error>;
-        /// Flips one bit, `at_permille` thousandths of the way through a node's files, not counting `log`. Returns `false` if the files
-        /// are empty.
+        /// Flips one bit, `at_permille` thousandths of the way through a node's files, not counting `log`. Returns
+        /// `false` if the files are empty.
         fn flip_bit(&mut Engine, node: NodeId, at_permille: u16, bit: u8) -> Result<bool, Error>;
         /// Sets the fault that affects a node's disk from now on.
         fn set_disk_fault(&mut Engine, node: NodeId, fault: DiskFault);
@@ -197,7 +204,8 @@ impl Engine {
     forward! {
         /// Returns a digest of all [events](Event) so far and their times. Equal runs of one build have equal digests.
         fn digest(&Engine) -> u64;
-        /// Returns whether a node's programs have run since the last call. If they have not, their output is unchanged too.
+        /// Returns whether a node's programs have run since the last call. If they have not, their output is unchanged
+        /// too.
         fn take_ran(&mut Engine, node: NodeId) -> bool;
         /// Returns a node's disk activity since the last call.
         fn take_disk_use(&mut Engine, node: NodeId) -> DiskUse;
@@ -205,8 +213,8 @@ impl Engine {
         fn take_thread_delay_count(&mut Engine, node: NodeId) -> u64;
         /// Returns a node's intercepted system calls since the last call, with their counts, most frequent first.
         fn take_calls(&mut Engine, node: NodeId) -> Vec<(&'static str, u64)>;
-        /// Returns how often programs have set a timer or timeout to each multiple of 500 ms, up to 30 s. Such round values usually
-        /// come from a config file.
+        /// Returns how often programs have set a timer or timeout to each multiple of 500 ms, up to 30 s. Such round
+        /// values usually come from a config file.
         fn timers_set(&Engine) -> BTreeMap<Duration, u64>;
         /// Returns the host files that programs have opened for reading, including their executables and libraries.
         fn files_read(&Engine) -> Vec<PathBuf>;

@@ -20,7 +20,8 @@ pub struct Platform {
     emulator: Option<Emulator>,
 }
 
-/// A user-mode emulator. These lack the ptrace and seccomp support that the engine needs, unlike a full virtual machine.
+/// A user-mode emulator. These lack the ptrace and seccomp support that the engine needs, unlike a full virtual
+/// machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Emulator {
@@ -49,7 +50,8 @@ impl Platform {
         (self.os, self.arch, self.emulator) == ("linux", "x86_64", None)
     }
 
-    /// Returns whether a [`RealTime`](crate::RealTime) cluster can be created. It needs Unix signals and process groups.
+    /// Returns whether a [`RealTime`](crate::RealTime) cluster can be created. It needs Unix signals and process
+    /// groups.
     pub fn supports_real_time(self) -> bool {
         self.os != "windows"
     }
@@ -75,7 +77,8 @@ impl Emulator {
         }
     }
 
-    /// Recognizes an emulator by the file name of the program that interprets this process, or by the contents of `/proc/cpuinfo`.
+    /// Recognizes an emulator by the file name of the program that interprets this process, or by the contents of
+    /// `/proc/cpuinfo`.
     fn on_linux(interpreter: Option<&str>, cpuinfo: &str) -> Option<Emulator> {
         let interpreter = interpreter.unwrap_or_default();
         let has_apple_cpu = cpuinfo.lines().any(|line| line.starts_with("vendor_id") && line.contains("VirtualApple"));

@@ -11,7 +11,8 @@ use super::streams::{Input, LogWatcher};
 use crate::output_limits::{input_limit_message, log_limit_message};
 use crate::{Engine, Program};
 
-/// The maximum number of chunks of standard output that wait in memory. After that the pipe fills up and the program waits.
+/// The maximum number of chunks of standard output that wait in memory. After that the pipe fills up and the program
+/// waits.
 const MAX_QUEUED_CHUNKS: usize = 64;
 
 /// A shell script that kills the program's process group if this process exits without doing so. The script detects

@@ -45,7 +45,8 @@ impl Input {
     }
 }
 
-/// Stops a program whose log is too large. It has its own thread, because a program can write gigabytes while the run is busy.
+/// Stops a program whose log is too large. It has its own thread, because a program can write gigabytes while the run
+/// is busy.
 #[derive(Debug)]
 pub(super) struct LogWatcher {
     log: Arc<File>,

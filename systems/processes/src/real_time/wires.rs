@@ -88,7 +88,7 @@ impl Connections {
 
     pub(super) fn acknowledge_sent(&mut self, end: End, bytes: usize) {
         self.update(end, |connection| {
-            connection.unacknowledged_bytes = connection.unacknowledged_bytes.saturating_sub(bytes)
+            connection.unacknowledged_bytes = connection.unacknowledged_bytes.saturating_sub(bytes);
         });
     }
 
@@ -118,7 +118,8 @@ impl Connections {
 
     /// Transfers pending data on all connections, and appends the resulting events to `events`.
     pub(super) fn poll(&mut self, events: &mut Vec<Event>) {
-        // Nothing is read from a program while its peer is a full window behind, so that the sender waits as it does with TCP.
+        // Nothing is read from a program while its peer is a full window behind, so that the sender waits as it does
+        // with TCP.
         let backlogged = self.by_end.iter().filter(|(_, connection)| connection.write_buffer.len() >= WINDOW_BYTES);
         let backlogged: Vec<(End, SocketAddrV4)> =
             backlogged.map(|(&end, connection)| (end, connection.initiator)).collect();

@@ -45,7 +45,7 @@ fn count_lost_writes(appendfsync: &str, fault: impl Fn(&mut Engine, NodeId)) -> 
             match event {
                 NetworkEvent::Connected(_) => network.send(client, &failover::command(&["SCARD", "k"])),
                 NetworkEvent::Received(recipient, bytes) if recipient == client => {
-                    response += &String::from_utf8(bytes).unwrap()
+                    response += &String::from_utf8(bytes).unwrap();
                 }
                 _ => {}
             }

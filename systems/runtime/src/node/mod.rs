@@ -49,10 +49,10 @@ pub const REDIS: &str = "redis";
 
 /// A node of the cluster: its name, its peers, its random numbers, its disk, its clock and its network.
 ///
-/// A node takes everything that could differ between two runs from here, so that a run is a function of its seed. Neither the
-/// machine's clock, its files and its random numbers belong into its code, nor what has an order by chance: a `HashMap`, threads, a
-/// `tokio::select!` that is not `biased`, and a `tokio::sync::watch` on which several tasks wait. `netsplit check-determinism` finds
-/// the message at which two runs of one plan differ.
+/// A node takes everything that could differ between two runs from here, so that a run is a function of its seed.
+/// Neither the machine's clock, its files and its random numbers belong into its code, nor what has an order by chance:
+/// a `HashMap`, threads, a `tokio::select!` that is not `biased`, and a `tokio::sync::watch` on which several tasks
+/// wait. `netsplit check-determinism` finds the message at which two runs of one plan differ.
 ///
 /// # Examples
 ///

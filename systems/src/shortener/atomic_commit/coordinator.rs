@@ -218,10 +218,10 @@ impl Coordinator {
         owners: impl Iterator<Item = &Arc<str>>,
         writes_by_shard: &BTreeMap<Arc<str>, Vec<Write>>,
     ) -> Result<(), TxnResult> {
-        let writers: Vec<Arc<str>> = writes_by_shard.keys().cloned().collect();
+        let writing_shards: Vec<Arc<str>> = writes_by_shard.keys().cloned().collect();
         let requests = owners.map(|owner| {
             let writes = writes_by_shard.get(owner).cloned().unwrap_or_default();
-            self.mesh.call(owner, Request::Prepare(txn.clone(), writes, writers.clone()), PHASE_TIMEOUT)
+            self.mesh.call(owner, Request::Prepare(txn.clone(), writes, writing_shards.clone()), PHASE_TIMEOUT)
         });
         for reply in join_all(requests).await {
             match reply {

@@ -54,17 +54,17 @@ impl Extend<Record> for RecoveredState {
             match record {
                 Record::Incarnation(incarnations) => self.incarnations = incarnations,
                 Record::Ran(proposal) => _ = self.machine.apply(&proposal),
-                Record::Prepared(txn, prepared_writes) => _ = self.prepared.insert(txn, (prepared_writes, false)),
+                Record::Prepared(txn, pending_writes) => _ = self.prepared.insert(txn, (pending_writes, false)),
                 Record::PreCommitted(txn) => {
                     if let Some((_, pre_committed)) = self.prepared.get_mut(&txn) {
                         *pre_committed = true;
                     }
                 }
                 Record::Ended(txn, commit) => {
-                    if let Some((prepared_writes, _)) = self.prepared.remove(&txn)
+                    if let Some((pending_writes, _)) = self.prepared.remove(&txn)
                         && commit
                     {
-                        self.machine.write(&prepared_writes.writes);
+                        self.machine.write(&pending_writes.writes);
                     }
                     self.ended.insert(txn, commit);
                 }

@@ -107,7 +107,7 @@ impl Recovery {
     }
 
     async fn run_termination_protocol(&self, txn: &Txn, prepared: &Prepared) {
-        let PreparedWrites { participants, .. } = &prepared.prepared_writes;
+        let PreparedWrites { participants, .. } = &prepared.pending_writes;
         let queries = participants
             .iter()
             .map(|name| async { StatusReply { name: name.clone(), status: self.query_status(name, txn).await } });

@@ -61,15 +61,15 @@ impl State {
 /// A transaction for which this participant voted yes.
 #[derive(Clone, Debug)]
 pub(super) struct Prepared {
-    pub(super) prepared_writes: PreparedWrites,
+    pub(super) pending_writes: PreparedWrites,
     pub(super) stage: Stage,
     /// The time of the last message or recovery attempt for this transaction.
     last_activity: Instant,
 }
 
 impl Prepared {
-    fn new(prepared_writes: PreparedWrites, stage: Stage) -> Prepared {
-        Prepared { prepared_writes, stage, last_activity: Instant::now() }
+    fn new(pending_writes: PreparedWrites, stage: Stage) -> Prepared {
+        Prepared { pending_writes, stage, last_activity: Instant::now() }
     }
 }
 
@@ -87,11 +87,11 @@ impl Shard {
             ..State::default()
         };
         state.machine.publish_all(&reporter.state_log());
-        for (txn, (prepared_writes, pre_committed)) in std::mem::take(&mut recovered.prepared) {
-            for write in &prepared_writes.writes {
+        for (txn, (pending_writes, pre_committed)) in std::mem::take(&mut recovered.prepared) {
+            for write in &pending_writes.writes {
                 state.locks.acquire(write.code(), Mode::Exclusive, &txn);
             }
-            let prepared = Prepared::new(prepared_writes, Stage::after_restart(pre_committed));
+            let prepared = Prepared::new(pending_writes, Stage::after_restart(pre_committed));
             state.prepared.insert(txn, prepared);
         }
         Shard { state: Arc::new(Mutex::new(state)), journal, lock_released: Arc::default(), rules, reporter }
@@ -169,14 +169,14 @@ impl Shard {
     }
 
     /// Votes on a transaction. A yes vote is durable, so it survives a crash.
-    pub(super) async fn prepare(&self, txn: Txn, prepared_writes: PreparedWrites) -> Result<Reply, DiskError> {
+    pub(super) async fn prepare(&self, txn: Txn, pending_writes: PreparedWrites) -> Result<Reply, DiskError> {
         {
             let mut state = self.state();
             if !state.prepared.contains_key(&txn) {
                 if !state.reading.remove(&txn) {
                     return Ok(Reply::Vote(Vote::No));
                 }
-                if prepared_writes.writes.is_empty() {
+                if pending_writes.writes.is_empty() {
                     state.locks.release(&txn);
                     self.lock_released.notify_waiters();
                     return Ok(Reply::Vote(Vote::ReadOnly));
@@ -190,9 +190,9 @@ impl Shard {
                 self.lock_released.notify_waiters();
                 // Deliberate bug in `two-phase-commit-broken-promise`.
                 if self.rules.enforces(Rule::LogVote) {
-                    self.journal.append(&Record::Prepared(txn.clone(), prepared_writes.clone()))?;
+                    self.journal.append(&Record::Prepared(txn.clone(), pending_writes.clone()))?;
                 }
-                state.prepared.insert(txn, Prepared::new(prepared_writes, Stage::Prepared { restarted: false }));
+                state.prepared.insert(txn, Prepared::new(pending_writes, Stage::Prepared { restarted: false }));
             }
         }
         self.journal.sync().await?;
@@ -228,10 +228,10 @@ impl Shard {
             }
             if let Some(prepared) = state.prepared.remove(txn) {
                 if commit {
-                    state.machine.write(&prepared.prepared_writes.writes);
+                    state.machine.write(&prepared.pending_writes.writes);
                     state
                         .machine
-                        .publish(prepared.prepared_writes.writes.iter().map(Write::code), &self.reporter.state_log());
+                        .publish(prepared.pending_writes.writes.iter().map(Write::code), &self.reporter.state_log());
                 }
                 state.ended.insert(txn.clone(), commit);
                 self.reporter.report_outcome(txn, commit);
@@ -338,8 +338,8 @@ mod tests {
             }
             assert_eq!(start_time.elapsed(), Duration::ZERO);
             let writes = vec![Write::Target("a".into(), "https://one".into())];
-            let prepared_writes = PreparedWrites { writes, participants: Vec::new() };
-            assert!(matches!(shard.prepare(txn(1), prepared_writes).await, Ok(Reply::Vote(Vote::Yes))));
+            let pending_writes = PreparedWrites { writes, participants: Vec::new() };
+            assert!(matches!(shard.prepare(txn(1), pending_writes).await, Ok(Reply::Vote(Vote::Yes))));
             assert!(matches!(read(1).await, Ok(Reply::Busy)), "the transaction has already voted");
             shard.end(&txn(1), true).await.unwrap();
             assert!(matches!(read(1).await, Ok(Reply::Busy)), "the transaction has already finished");

@@ -130,7 +130,8 @@ impl Parser<'_> {
         Ok(Step { id: 0, at_ms: to_millis(start), lasts_ms: to_millis(duration), mid_sync, fault })
     }
 
-    /// Rejects a fault that is named twice, and a misspelled `at` or `for`, which would otherwise be reported as missing.
+    /// Rejects a fault that is named twice, and a misspelled `at` or `for`, which would otherwise be reported as
+    /// missing.
     fn check_keys(&self, entries: &[Entry<'_>]) -> Result<(), ScheduleError> {
         let missing: Vec<&str> = ["at", "for"].into_iter().filter(|key| find_entry(entries, key).is_none()).collect();
         for (index, (name, value)) in entries.iter().enumerate() {

@@ -359,13 +359,13 @@ impl State {
                 self.send_command(node.0, HostCommand::Listen(port));
             }
             Event::Sent { end, bytes } if self.connections.contains_key(&end) => {
-                self.notify_connection(end, ConnectionEvent::Bytes(bytes))
+                self.notify_connection(end, ConnectionEvent::Bytes(bytes));
             }
             Event::Finished { end } if self.connections.contains_key(&end) => {
-                self.notify_connection(end, ConnectionEvent::Finish)
+                self.notify_connection(end, ConnectionEvent::Finish);
             }
             Event::Reset { end } if self.connections.contains_key(&end) => {
-                self.notify_connection(end, ConnectionEvent::Reset)
+                self.notify_connection(end, ConnectionEvent::Reset);
             }
             Event::Dials { end, node, to, .. } if !self.nodes.iter().any(|peer| peer.address == *to.ip()) => {
                 let name = &self.nodes[node.0].name;
@@ -376,7 +376,7 @@ impl State {
             Event::Lacks { node, what } => {
                 let name = &self.nodes[node.0].name;
                 with_host(name, || {
-                    tracing::warn!("the program requested {what}, which the simulation does not provide")
+                    tracing::warn!("the program requested {what}, which the simulation does not provide");
                 });
             }
             Event::Printed { node, bytes } => match &self.nodes[node.0].stdout_tx {

@@ -1,6 +1,7 @@
 //! Ends a run before the output of its programs fills netsplit's memory.
 //!
-//! The engine limits a single burst. These limits cover output that is spread over time, and they also apply in real time.
+//! The engine limits a single burst. These limits cover output that is spread over time, and they also apply in real
+//! time.
 
 use std::time::Duration;
 
@@ -98,7 +99,8 @@ impl Programs {
     }
 }
 
-/// Converts an error of the engine. A client program that exceeds a limit is a setup error, not a finding about the cluster.
+/// Converts an error of the engine. A client program that exceeds a limit is a setup error, not a finding about the
+/// cluster.
 pub(super) fn classify_error(error: Error) -> ProgramError {
     let is_client = |node: &str| node.trim_end_matches(|c: char| c.is_ascii_digit()) == CLIENTS;
     match error {

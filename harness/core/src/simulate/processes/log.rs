@@ -19,7 +19,8 @@ const MAX_LINES: usize = 250_000;
 /// Longer lines are truncated.
 const MAX_LINE_BYTES: usize = 64 << 10;
 
-/// After a program's share of the log is used up, only this much of the end of a burst is read. It may explain why the program ended.
+/// After a program's share of the log is used up, only this much of the end of a burst is read. It may explain why the
+/// program ended.
 const TAIL_BYTES: u64 = 1 << 20;
 
 /// The number of bytes read from the log file at a time.
@@ -91,7 +92,8 @@ impl LogFile {
         self.file = Some(file);
     }
 
-    /// Reads only the last [`TAIL_BYTES`] of the unread part of the file. It stops there even if the program is still writing.
+    /// Reads only the last [`TAIL_BYTES`] of the unread part of the file. It stops there even if the program is still
+    /// writing.
     fn skip_to_tail(&mut self, node: &str, file: &mut File) -> std::io::Result<()> {
         let tail_start = file.metadata()?.len().saturating_sub(TAIL_BYTES);
         if file.stream_position()? < tail_start {

@@ -65,7 +65,8 @@ impl Programs {
     }
 }
 
-/// Suggests what to change in the config file, given the program's last exit, the ports it listens on, and the port that was checked.
+/// Suggests what to change in the config file, given the program's last exit, the ports it listens on, and the port
+/// that was checked.
 pub(super) fn startup_advice(exit_status: Option<i32>, ports: &BTreeSet<u16>, port: u16) -> String {
     match exit_status {
         Some(0) => "Check that `command` keeps the server running in the foreground.".to_owned(),

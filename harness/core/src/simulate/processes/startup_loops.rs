@@ -1,6 +1,7 @@
 //! Ends a run early if a program is in a crash loop during startup, instead of restarting it until `start` has passed.
 //!
-//! Many services exit until their database is up. A loop is therefore reported only if no other node is still making progress.
+//! Many services exit until their database is up. A loop is therefore reported only if no other node is still making
+//! progress.
 
 use std::time::Duration;
 

@@ -1,6 +1,7 @@
 //! The clients for HTTP, Redis, PostgreSQL and MySQL.
 //!
-//! Each protocol has one place that classifies its statuses or error codes. The rules that all protocols share are in `outcome`.
+//! Each protocol has one place that classifies its statuses or error codes. The rules that all protocols share are in
+//! `outcome`.
 
 mod compression;
 pub(super) mod http;

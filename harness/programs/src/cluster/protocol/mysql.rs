@@ -12,8 +12,8 @@ use super::wire::{Transport, Wire, WireError};
 use crate::cluster::request_config::Login;
 use crate::cluster::values::excerpt;
 
-/// `LONG_PASSWORD`, `PROTOCOL_41`, `TRANSACTIONS`, `SECURE_CONNECTION`, `MULTI_STATEMENTS`, `MULTI_RESULTS` and `PLUGIN_AUTH`.
-/// `FOUND_ROWS` is off, so that `SET v = IF(v = old, new, v)` counts a row only if it changed.
+/// `LONG_PASSWORD`, `PROTOCOL_41`, `TRANSACTIONS`, `SECURE_CONNECTION`, `MULTI_STATEMENTS`, `MULTI_RESULTS` and
+/// `PLUGIN_AUTH`. `FOUND_ROWS` is off, so that `SET v = IF(v = old, new, v)` counts a row only if it changed.
 const CAPABILITIES: u32 = 1 | (1 << 9) | (1 << 13) | (1 << 15) | (1 << 16) | (1 << 17) | (1 << 19);
 const CONNECT_WITH_DB: u32 = 1 << 3;
 

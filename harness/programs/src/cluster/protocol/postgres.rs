@@ -21,8 +21,9 @@ use crate::cluster::values::excerpt;
 /// The default user and the default database.
 const DEFAULT_NAME: &str = "postgres";
 
-/// The SQLSTATE classes that roll a statement back. The classes for connections (08), resources (53), operators (57), the system (58)
-/// and internal errors (XX) are absent, because a pooler or a distributed database may raise them while a commit continues.
+/// The SQLSTATE classes that roll a statement back. The classes for connections (08), resources (53), operators (57),
+/// the system (58) and internal errors (XX) are absent, because a pooler or a distributed database may raise them while
+/// a commit continues.
 const ROLLBACK_SQLSTATE_CLASSES: &[&str] =
     &["0A", "21", "22", "23", "25", "28", "3D", "3F", "40", "42", "44", "54", "55", "P0"];
 

@@ -1,6 +1,7 @@
 //! Reads RESP2 replies in one pass and without recursion. Source: "Redis serialization protocol specification".
 //!
-//! The decoder of the `redis-protocol` crate is recursive and restarts after every partial read, so it cannot enforce our limits.
+//! The decoder of the `redis-protocol` crate is recursive and restarts after every partial read, so it cannot enforce
+//! our limits.
 
 use serde_json::Value as Json;
 

@@ -1,4 +1,5 @@
-//! Claims about nodes that speak the protocol: `node.py` and `node.rs` are a right one and a wrong one for each workload.
+//! Claims about nodes that speak the protocol: `node.py` and `node.rs` are a right one and a wrong one for each
+//! workload.
 
 mod beginners;
 mod equal;

@@ -1,6 +1,8 @@
-//! The nodes of `node.py` in a compiled language: `node WORKLOAD` keeps its promises, `node WORKLOAD wrong` lacks one rule.
+//! The nodes of `node.py` in a compiled language: `node WORKLOAD` keeps its promises, `node WORKLOAD wrong` lacks one
+//! rule.
 //!
-//! It stands alone, so that `rustc node.rs` makes it. JSON stays text here: a value is a part of the line that it came in.
+//! It stands alone, so that `rustc node.rs` makes it. JSON stays text here: a value is a part of the line that it came
+//! in.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{BufRead, Write, stdin, stdout};

@@ -190,7 +190,8 @@ impl Engine {
 }
 
 impl Node {
-    /// Returns the index of the [volume](Node::volumes) that contains a real path. Files in memory and shared files are on no volume.
+    /// Returns the index of the [volume](Node::volumes) that contains a real path. Files in memory and shared files are
+    /// on no volume.
     pub(super) fn volume(&self, path: &Path) -> Option<usize> {
         if path.starts_with(&self.dir) {
             return Some(0);

@@ -136,7 +136,8 @@ impl Engine {
 }
 
 impl Node {
-    /// Returns the real paths of the file systems on the node's disk, starting with the node's directory. Each has its own journal.
+    /// Returns the real paths of the file systems on the node's disk, starting with the node's directory. Each has its
+    /// own journal.
     pub(super) fn volumes(&self) -> Vec<PathBuf> {
         ON_DISK.into_iter().flat_map(|kind| self.files.private_layers(kind)).map(Path::to_owned).collect()
     }

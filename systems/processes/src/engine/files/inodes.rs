@@ -7,7 +7,7 @@ use std::time::Duration;
 #[derive(Debug, Default)]
 pub(crate) struct Inodes {
     /// The virtual inode number for each real device and inode.
-    virtual_inodes: BTreeMap<(u64, u64), u64>,
+    virtual_numbers: BTreeMap<(u64, u64), u64>,
     assigned_count: u64,
     times: BTreeMap<u64, Times>,
     /// The inode of the host's file for each private copy, by the copy's device and inode.
@@ -31,7 +31,7 @@ impl Inodes {
     /// Returns the virtual inode number of a file. Numbers are assigned in the order in which programs first see the
     /// files.
     pub(crate) fn virtual_inode(&mut self, device: u64, inode: u64) -> u64 {
-        *self.virtual_inodes.entry((device, inode)).or_insert_with(|| {
+        *self.virtual_numbers.entry((device, inode)).or_insert_with(|| {
             self.assigned_count += 1;
             // Start high enough to look like a disk that is in use.
             100_000 + self.assigned_count
@@ -40,7 +40,7 @@ impl Inodes {
 
     /// Records a new file. Its real inode may be reused from a deleted file, so any old state is cleared.
     pub(crate) fn record_created(&mut self, device: u64, inode: u64, now: Duration) {
-        self.virtual_inodes.remove(&(device, inode));
+        self.virtual_numbers.remove(&(device, inode));
         self.originals.remove(&(device, inode));
         self.times.insert(inode, Times { created: now, modified: now, accessed: now, changed: now });
     }
@@ -48,12 +48,12 @@ impl Inodes {
     /// Records that a new file is the private copy of a host file, so that it keeps the same inode number. Each
     /// argument is a device and inode pair.
     pub(crate) fn add_copy(&mut self, original: (u64, u64), copy: (u64, u64)) {
-        self.virtual_inodes.remove(&copy);
+        self.virtual_numbers.remove(&copy);
         self.originals.remove(&copy);
         self.times.remove(&copy.1);
         // A host file has a virtual inode number only if it changed after the run began.
-        match self.virtual_inodes.get(&original) {
-            Some(&number) => self.virtual_inodes.insert(copy, number),
+        match self.virtual_numbers.get(&original) {
+            Some(&number) => self.virtual_numbers.insert(copy, number),
             None => self.originals.insert(copy, original.1),
         };
     }

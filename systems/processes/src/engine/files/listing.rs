@@ -57,7 +57,8 @@ impl Engine {
         let device = path.metadata().map_err(to_errno)?.dev();
         let real_path = fs::read_link(&path).map_err(to_errno)?;
         let node = &self.nodes[call.node.0];
-        // Directories of the cluster that are in no private layer are generated, so their real inodes differ from run to run.
+        // Directories of the cluster that are in no private layer are generated, so their real inodes differ from run
+        // to run.
         let is_in_cluster = real_path.starts_with(&self.dir);
         let mut entries = Vec::new();
         for (offset, name) in (1..).zip([".", ".."]) {

@@ -1,7 +1,7 @@
 //! Moves an open file descriptor from a host file to the node's private copy.
 //!
-//! A read-only descriptor is enough to lock a file or to change its permissions, owner, times and attributes. On a host file, these
-//! calls would affect the host and the other nodes.
+//! A read-only descriptor is enough to lock a file or to change its permissions, owner, times and attributes. On a host
+//! file, these calls would affect the host and the other nodes.
 
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
@@ -30,7 +30,8 @@ impl Engine {
         }
     }
 
-    /// Makes a descriptor refer to the private copy of its file. Other descriptors for the same file keep reading the host's version.
+    /// Makes a descriptor refer to the private copy of its file. Other descriptors for the same file keep reading the
+    /// host's version.
     pub(crate) fn reopen_privately(&mut self, call: &Call, fd: i32) -> Result<(), CallError> {
         let real_path = fs::read_link(format!("/proc/{}/fd/{fd}", call.tid)).map_err(|_| Errno::EBADF)?;
         let files = &self.nodes[call.node.0].files;

@@ -21,7 +21,8 @@ impl Engine {
         }
     }
 
-    /// Returns the host files that programs have opened: executables, libraries, and any other file outside the cluster directory.
+    /// Returns the host files that programs have opened: executables, libraries, and any other file outside the cluster
+    /// directory.
     pub fn files_read(&self) -> Vec<PathBuf> {
         let is_host_file = |path: &&Path| !path.starts_with(&self.dir) && path.is_file();
         self.host_files.paths_read().filter(is_host_file).map(Path::to_path_buf).collect()

@@ -172,7 +172,8 @@ impl Engine {
         let kind = read_field(bytes, (layout.mode, 2)) as u32 & libc::S_IFMT;
         layout.put_size(bytes, kind);
         if let Some(original) = self.node(call).disk.inodes.original(device, inode) {
-            // A private copy keeps the identity of the host's file. A link count of 1 means "unknown" for a directory, as on overlayfs.
+            // A private copy keeps the identity of the host's file. A link count of 1 means "unknown" for a directory,
+            // as on overlayfs.
             let hidden_links = self.node(call).disk.journal.hidden_link_count(inode);
             let links =
                 if kind == libc::S_IFDIR { 1 } else { read_field(bytes, layout.links).saturating_sub(hidden_links) };

@@ -42,7 +42,7 @@ struct Semaphore {
 #[derive(Clone, Copy, Debug)]
 struct SemOp {
     sem_num: usize,
-    sem_op: i32,
+    delta: i32,
     flags: i32,
 }
 
@@ -53,10 +53,10 @@ impl SemaphoreSet {
         let mut values: Vec<i32> = self.semaphores.iter().map(|semaphore| semaphore.value).collect();
         for op in ops {
             let value = values.get_mut(op.sem_num).ok_or(Errno::EFBIG)?;
-            if (op.sem_op == 0 && *value != 0) || *value + op.sem_op < 0 {
+            if (op.delta == 0 && *value != 0) || *value + op.delta < 0 {
                 return Ok(Err(*op));
             }
-            *value += op.sem_op;
+            *value += op.delta;
             if *value > MAX_VALUE {
                 return Err(Errno::ERANGE);
             }
@@ -125,7 +125,7 @@ impl Engine {
                     let semaphore = &mut set.semaphores[op.sem_num];
                     semaphore.last_pid = pid;
                     if op.flags & libc::SEM_UNDO != 0 {
-                        semaphore.undo.push((process, -op.sem_op));
+                        semaphore.undo.push((process, -op.delta));
                     }
                 }
                 set.last_op_time = wall_time;
@@ -219,7 +219,7 @@ impl Engine {
         let set = &ipc.semaphore_sets.objects.get(&id).ok_or(Errno::EINVAL)?.inner;
         let is_waiter = |thread: &ThreadId| {
             let op = self.blocking_semaphore_op(*thread, set);
-            op.is_some_and(|op| op.sem_num == semnum && (op.sem_op == 0) == for_zero)
+            op.is_some_and(|op| op.sem_num == semnum && (op.delta == 0) == for_zero)
         };
         let count = ipc.waiters.iter().filter(|(thread, set_id)| **set_id == id && is_waiter(thread)).count();
         Ok(Action::Return(count as i64))
@@ -257,7 +257,7 @@ fn read_ops(memory: crate::engine::memory::Memory, sops: u64, nsops: u64) -> Res
     let bytes = memory.read_bytes(sops, nsops as usize * 6)?;
     let parse_op = |sembuf: &[u8]| SemOp {
         sem_num: usize::from(u16::from_le_bytes([sembuf[0], sembuf[1]])),
-        sem_op: i32::from(i16::from_le_bytes([sembuf[2], sembuf[3]])),
+        delta: i32::from(i16::from_le_bytes([sembuf[2], sembuf[3]])),
         flags: i32::from(i16::from_le_bytes([sembuf[4], sembuf[5]])),
     };
     Ok(bytes.chunks_exact(6).map(parse_op).collect())

@@ -137,7 +137,8 @@ impl Engine {
         {
             return self.receive_unix_address(call);
         }
-        // TCP neither reports nor uses an address. The kernel would name the engine as the sender, and refuse a destination.
+        // TCP neither reports nor uses an address. The kernel would name the engine as the sender, and refuse a
+        // destination.
         let strips_address = has_address(call) && self.sockets.by_inode.contains_key(&inode);
         let registers = if strips_address {
             if call.number == S::recvfrom {
@@ -153,11 +154,11 @@ impl Engine {
         Ok(Action::Kernel)
     }
 
-    /// Sends the start of a large buffer on a loopback connection without blocking, and returns the number of bytes sent. Returns 0 for
-    /// other calls.
+    /// Sends the start of a large buffer on a loopback connection without blocking, and returns the number of bytes
+    /// sent. Returns 0 for other calls.
     ///
-    /// Linux fills the whole send buffer in one call. The Unix socket behind the connection holds much less, so a sender would
-    /// need many calls to notice that the peer is not reading.
+    /// Linux fills the whole send buffer in one call. The Unix socket behind the connection holds much less, so a
+    /// sender would need many calls to notice that the peer is not reading.
     fn send_large_locally(&mut self, call: &Call, inode: u64) -> Result<usize, CallError> {
         let is_write = matches!(call.number, S::write | S::writev | S::sendto | S::sendmsg);
         if !is_write || self.sockets.by_inode[&inode].options.is_set(libc::SOL_SOCKET, libc::SO_SNDBUF) {
@@ -367,7 +368,8 @@ impl Engine {
     }
 }
 
-/// Returns whether a writable socket accepts this many bytes without blocking. A program may have reduced the buffer of a Unix socket.
+/// Returns whether a writable socket accepts this many bytes without blocking. A program may have reduced the buffer of
+/// a Unix socket.
 fn fits_in_send_buffer(socket: &OwnedFd, bytes: usize) -> bool {
     const FITS_SMALLEST_BUFFER_BYTES: usize = 2048;
     bytes <= FITS_SMALLEST_BUFFER_BYTES

@@ -185,7 +185,7 @@ impl Engine {
         bind(socket_copy.as_raw_fd(), &self.sockets.abstract_address(inode)?)?;
         match self.sockets.by_inode.get_mut(&inode).map(|socket| &mut socket.role) {
             Some(Role::Datagrams(datagrams)) => {
-                (datagrams.local, datagrams.bound) = (Some(local_address), Some(local_address))
+                (datagrams.local, datagrams.bound) = (Some(local_address), Some(local_address));
             }
             Some(role) => *role = Role::Bound(local_address),
             None => {}

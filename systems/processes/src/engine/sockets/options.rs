@@ -148,8 +148,8 @@ impl Engine {
         Ok(Action::Return(0))
     }
 
-    /// Applies a small `SO_SNDBUF` to the Unix socket behind a TCP socket, so that large writes are short. Larger values leave or restore
-    /// the default size.
+    /// Applies a small `SO_SNDBUF` to the Unix socket behind a TCP socket, so that large writes are short. Larger
+    /// values leave or restore the default size.
     fn resize_send_buffer(&mut self, call: &Call, inode: u64, bytes: usize) -> Result<(), CallError> {
         const SMALL_BYTES: usize = 8 << 10;
         // The kernel doubles this value, which gives its default.
@@ -234,7 +234,8 @@ impl Engine {
     }
 }
 
-/// Handles `setsockopt` and `getsockopt` on a Unix socket. The kernel stores the options, but knows neither virtual time nor virtual ids.
+/// Handles `setsockopt` and `getsockopt` on a Unix socket. The kernel stores the options, but knows neither virtual
+/// time nor virtual ids.
 pub(super) fn handle_unix_option(call: &Call) -> Action {
     match (call.number, call.int_arg(1), call.int_arg(2)) {
         (S::setsockopt, libc::SOL_SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO) => {

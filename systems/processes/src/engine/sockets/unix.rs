@@ -1,7 +1,8 @@
 //! Keeps the addresses of Unix sockets private to a node. See `unix(7)`.
 //!
-//! The kernel implements the sockets, but it never sees the address that a program chose. A path is resolved in the node's private file
-//! system, and an abstract name is replaced with one that is unique on the host. Addresses that the kernel returns are translated back.
+//! The kernel implements the sockets, but it never sees the address that a program chose. A path is resolved in the
+//! node's private file system, and an abstract name is replaced with one that is unique on the host. Addresses that the
+//! kernel returns are translated back.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -26,14 +27,16 @@ use crate::engine::vfs::{Access, FinalLink, errno};
 const ADDRESS_BYTES: usize = 110;
 const FAMILY: [u8; 2] = (libc::AF_UNIX as u16).to_le_bytes();
 
-/// The offsets of `msg_namelen` and `msg_controllen` in a `msghdr`, which starts with `msg_name` and ends with `msg_flags`.
+/// The offsets of `msg_namelen` and `msg_controllen` in a `msghdr`, which starts with `msg_name` and ends with
+/// `msg_flags`.
 const NAME_LENGTH_OFFSET: u64 = 8;
 const CONTROL_LENGTH_OFFSET: u64 = 40;
 
 /// The directory of symbolic links that keep the paths of sockets short, inside the node's system directory.
 const LINKS_DIR: &str = "s";
 
-/// The translations of a node's socket names. A name is the content of `sun_path`, without the null byte that ends a path.
+/// The translations of a node's socket names. A name is the content of `sun_path`, without the null byte that ends a
+/// path.
 #[derive(Debug, Default)]
 pub(crate) struct UnixNames {
     /// The kernel's name for each abstract name that programs use.
@@ -57,7 +60,8 @@ impl UnixNames {
 
     fn visible_name(&mut self, kernel_name: &[u8]) -> Vec<u8> {
         if kernel_name.starts_with(&[0]) && !self.visible_names.contains_key(kernel_name) {
-            // The kernel picked a random name of five hexadecimal digits ("autobind"). Programs get a deterministic one.
+            // The kernel picked a random name of five hexadecimal digits ("autobind"). Programs get a deterministic
+            // one.
             let mut names = (self.abstract_names.len()..).map(|number| format!("\0{number:05x}").into_bytes());
             let name = names.find(|name| !self.abstract_names.contains_key(name)).expect("the range is unbounded");
             self.abstract_names.insert(name.clone(), kernel_name.to_vec());

@@ -1,7 +1,8 @@
 //! Copies host files to the private layer before a system call modifies them.
 //!
-//! A copy is invisible to programs and counts as durable. The system call then acts on the copy, so the disk model treats it like any
-//! other file: a power loss restores the content that was overwritten and the names that were removed since the last sync.
+//! A copy is invisible to programs and counts as durable. The system call then acts on the copy, so the disk model
+//! treats it like any other file: a power loss restores the content that was overwritten and the names that were
+//! removed since the last sync.
 
 use std::fs::{self, File, FileTimes, Metadata, Permissions};
 use std::io;
@@ -50,7 +51,8 @@ impl Copies {
 }
 
 impl FileSystem {
-    /// Returns the file on which the kernel can perform the access without modifying the host. An error is the result of the system call.
+    /// Returns the file on which the kernel can perform the access without modifying the host. An error is the result
+    /// of the system call.
     pub(crate) fn prepare_for_access(
         &mut self,
         file: ResolvedPath,
@@ -114,7 +116,8 @@ impl FileSystem {
         result.map(|()| true)
     }
 
-    /// Returns whether a directory must stay in place because it is or contains a mount point, the project or the cluster.
+    /// Returns whether a directory must stay in place because it is or contains a mount point, the project or the
+    /// cluster.
     fn is_busy(&self, logical: &Path) -> bool {
         let mut pinned_paths = self.mounts.iter().map(|mount| &mount.point).chain(&self.project).chain([&self.cluster]);
         pinned_paths.any(|path| path_contains(logical, path))
@@ -141,7 +144,8 @@ impl FileSystem {
         Ok(())
     }
 
-    /// Copies a file, or a directory with everything in it, and ignores the host's version from now on. The parent must be private.
+    /// Copies a file, or a directory with everything in it, and ignores the host's version from now on. The parent must
+    /// be private.
     fn detach(&mut self, logical: &Path, access: Access, copies: &mut Copies) -> Result<(), Errno> {
         let entry = self.lookup(logical, None);
         if !entry.exists_in(Layer::Host) {

@@ -119,8 +119,8 @@ impl FileSystem {
         (parent == self.cluster || parent == system) && name != self.node_name && system.join(name).is_dir()
     }
 
-    /// Lists the directory that a program has open. `handle` is a path that reaches the directory even if it was deleted, and `real` is
-    /// its real path.
+    /// Lists the directory that a program has open. `handle` is a path that reaches the directory even if it was
+    /// deleted, and `real` is its real path.
     pub(crate) fn list(&self, handle: &Path, real: &Path) -> io::Result<BTreeMap<OsString, ListingEntry>> {
         let (logical, layer) = self.logical_path(real);
         let entry = self.lookup(&logical, None);
@@ -156,8 +156,8 @@ impl FileSystem {
     }
 }
 
-/// Returns whether a file marks a running server of the host, such as `/run/postgresql/.s.PGSQL.5432.lock`. The same server on a node
-/// would refuse to start.
+/// Returns whether a file marks a running server of the host, such as `/run/postgresql/.s.PGSQL.5432.lock`. The same
+/// server on a node would refuse to start.
 fn is_lock_file(logical: &Path) -> bool {
     let has_ancestor =
         |levels_up: usize, directory: &str| logical.ancestors().nth(levels_up) == Some(Path::new(directory));

@@ -1,8 +1,9 @@
 //! The private, copy-on-write file system of a node.
 //!
-//! This is an overlay file system in user space, so it needs no privileges and no namespaces. It has two layers: the host's files, which
-//! are never modified, and the node's private files, which are stored in the cluster directory. The engine resolves every path of every
-//! system call itself, copies a host file to the private layer before the first modification, and gives the kernel the resulting path.
+//! This is an overlay file system in user space, so it needs no privileges and no namespaces. It has two layers: the
+//! host's files, which are never modified, and the node's private files, which are stored in the cluster directory. The
+//! engine resolves every path of every system call itself, copies a host file to the private layer before the first
+//! modification, and gives the kernel the resulting path.
 //!
 //! Three kinds of path appear in this module:
 //!
@@ -68,7 +69,8 @@ pub(crate) enum MountKind {
     Root,
     /// Looks empty at first. Host files can still be opened by name, because programs are often built there.
     Temporary,
-    /// Like `Temporary`, but a power loss empties it. Only the host's directories are reachable, which keeps shared memory private.
+    /// Like `Temporary`, but a power loss empties it. Only the host's directories are reachable, which keeps shared
+    /// memory private.
     Memory,
     /// `/proc` and `/sys`. They have no private layer, and programs can only write to the files of their own processes.
     Kernel,
@@ -93,8 +95,8 @@ pub(crate) struct FileSystem {
     mounts: Vec<Mount>,
     /// The host directory that programs see at [`PROJECT_DIRECTORY`].
     project: Option<PathBuf>,
-    /// Logical paths that were copied up completely. The host layer is ignored at and below them, so deleting or renaming the private
-    /// copy needs no whiteout, and a power loss can undo it like any other change.
+    /// Logical paths that were copied up completely. The host layer is ignored at and below them, so deleting or
+    /// renaming the private copy needs no whiteout, and a power loss can undo it like any other change.
     detached: BTreeSet<PathBuf>,
     /// The host's directories and symbolic links that were looked up. They are assumed not to change during a run.
     host_types: RefCell<BTreeMap<OsString, FileType>>,
@@ -197,7 +199,8 @@ impl FileSystem {
     }
 }
 
-/// Returns whether `path` is `directory` or lies below it. Both must be normalized. This is much faster than [`Path::starts_with`].
+/// Returns whether `path` is `directory` or lies below it. Both must be normalized. This is much faster than
+/// [`Path::starts_with`].
 fn path_contains(directory: &Path, path: &Path) -> bool {
     let directory = directory.as_os_str().as_bytes();
     let rest = path.as_os_str().as_bytes().strip_prefix(directory);

@@ -44,7 +44,8 @@ pub(crate) struct ResolvedPath {
     pub(super) suffix: Vec<u8>,
     /// Whether the walk stopped early, because `logical` is missing or is not a directory.
     pub(super) is_blocked: bool,
-    /// The layer in which the kernel ends up if it is given the original path. `None` if the kernel would take another route.
+    /// The layer in which the kernel ends up if it is given the original path. `None` if the kernel would take another
+    /// route.
     pub(super) kernel_layer: Option<Layer>,
 }
 
@@ -194,7 +195,8 @@ impl Walk<'_> {
         (self.logical, self.entry, self.kernel_layer) = (logical, None, kernel_layer);
     }
 
-    /// The private layers of different mounts are not nested on the host, so the kernel cannot walk from one to another.
+    /// The private layers of different mounts are not nested on the host, so the kernel cannot walk from one to
+    /// another.
     fn cross_mount_point(&mut self) {
         if self.kernel_layer == Some(Layer::Private) && self.files.containing_mount(&self.logical).point == self.logical
         {

@@ -1,4 +1,5 @@
-//! Each node has a private view of the host. These tests only point programs at files and sockets that the tests create.
+//! Each node has a private view of the host. These tests only point programs at files and sockets that the tests
+//! create.
 
 mod disk;
 mod files;

@@ -1,4 +1,5 @@
-//! Seeded fuzz tests. No input may cause a panic, and the result must not depend on how the bytes are split into segments.
+//! Seeded fuzz tests. No input may cause a panic, and the result must not depend on how the bytes are split into
+//! segments.
 
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
