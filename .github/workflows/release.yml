@@ -26,11 +26,11 @@ jobs:
       matrix:
         include:
           # Build in an older distribution than the runner's, so that the binary also runs with an older glibc.
-          - { runner: ubuntu-24.04, image: "rust:1-bookworm", tried: true }
-          - { runner: ubuntu-24.04-arm, image: "rust:1-bookworm", tried: false }
-          - { runner: macos-latest, tried: false }
+          - { runner: ubuntu-24.04, image: "rust:1-bookworm", tested: true }
+          - { runner: ubuntu-24.04-arm, image: "rust:1-bookworm", tested: false }
+          - { runner: macos-latest, tested: false }
     runs-on: ${{ matrix.runner }}
-    continue-on-error: ${{ !matrix.tried }}
+    continue-on-error: ${{ !matrix.tested }}
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7

@@ -1,5 +1,5 @@
-//! What every target asserts: what is read can be written and is then the same, and the short way of plain histories reads
-//! nothing else.
+//! Assertions that all fuzz targets share. A parsed history must be unchanged after it is written and parsed again. The
+//! fast path for plain histories must return the same history as the general parser.
 
 use netsplit_checker::formats::{self, Format, Limits, Unpacking};
 
@@ -7,14 +7,14 @@ pub fn survive(bytes: &[u8], format: Option<Format>) {
     let limits = Limits { record_bytes: 1 << 20, depth: 64, memory_bytes: 64 << 20 };
     if let Some(plain) = formats::read_plain(bytes, format, limits, Unpacking::default()) {
         let unbounded = Limits { memory_bytes: u64::MAX, ..limits };
-        let found = formats::read_within(bytes, format, unbounded).expect("a plain history holds no mistake");
-        assert_eq!(plain.history(), found.history);
-        assert!(found.warnings.is_empty() && found.lint() == Default::default());
+        let parsed = formats::read_within(bytes, format, unbounded).expect("the general parser accepts every plain history");
+        assert_eq!(plain.history(), parsed.history);
+        assert!(parsed.warnings.is_empty() && parsed.lint() == Default::default());
     }
-    let Ok(found) = formats::read_within(bytes, format, limits) else { return };
-    let _ = found.lint();
+    let Ok(parsed) = formats::read_within(bytes, format, limits) else { return };
+    let _ = parsed.lint();
     let mut written = Vec::new();
-    formats::write(Format::Jsonl, &found.history, &mut written).expect("a vector takes all");
-    let again = formats::read(&written[..], Some(Format::Jsonl)).expect("what we wrote");
-    assert_eq!(again.history, found.history);
+    formats::write(Format::Jsonl, &parsed.history, &mut written).expect("writing to a Vec cannot fail");
+    let reparsed = formats::read(&written[..], Some(Format::Jsonl)).expect("the written history can be parsed");
+    assert_eq!(reparsed.history, parsed.history);
 }

@@ -1,6 +1,6 @@
 "use strict";
-// Steps through the rows of what happened: each node with its role, what it holds of the object, and what it did, heard and sent last;
-// and a line through the figures.
+// Adds a slider that steps through the event table. For each node, it shows the role, the stored state of the object,
+// and the latest event and message. It also marks the current time in the diagrams with a line.
 for (const panel of document.querySelectorAll(".moments")) {
   const section = panel.closest("section");
   const moments = [...section.querySelectorAll("tr[data-x]")];
@@ -8,15 +8,15 @@ for (const panel of document.querySelectorAll(".moments")) {
   const text = row => [...row.cells].map(cell => cell.textContent);
 
   const description = index => (index === undefined ? "" : text(moments[index])[2]);
-  const state = (row, upto) => {
-    // The role and what is held, from the moment on at which the node said so.
-    const [, says] = JSON.parse(row.dataset.states).findLast(([since]) => since <= upto);
+  const state = (row, current) => {
+    // Use the role and the stored state that the node most recently reported.
+    const [, reported] = JSON.parse(row.dataset.states).findLast(([since]) => since <= current);
     // The indices of the rows that concern this node. See `NodeRows` in events.rs.
     const { faults, events, messages } = JSON.parse(row.dataset.rows);
-    const fault = faults.findLast(([start, end]) => start <= upto && (end === null || upto < end));
-    const event = events.findLast(index => index <= upto);
-    const message = messages.findLast(([index]) => index <= upto);
-    return [...says, description(fault?.[0]), description(event), message && `${message[1]}: ${description(message[0])}`];
+    const fault = faults.findLast(([start, end]) => start <= current && (end === null || current < end));
+    const event = events.findLast(index => index <= current);
+    const message = messages.findLast(([index]) => index <= current);
+    return [...reported, description(fault?.[0]), description(event), message && `${message[1]}: ${description(message[0])}`];
   };
 
   const lines = [...document.querySelectorAll("#witness ~ figure svg, #messages ~ figure svg")].map(figure => {
@@ -28,16 +28,16 @@ for (const panel of document.querySelectorAll(".moments")) {
     return line;
   });
 
-  const show = at => {
-    const [when, who, what] = text(moments[at]);
+  const show = selected => {
+    const [when, who, what] = text(moments[selected]);
     caption.textContent = `${when} · ${who}: ${what}`;
     for (const row of states) {
-      for (const [column, text] of state(row, at).entries()) {
+      for (const [column, text] of state(row, selected).entries()) {
         row.cells[column + 1].textContent = text || "–";
       }
     }
-    for (const [other, row] of moments.entries()) row.classList.toggle("on", other === at);
-    for (const line of lines) for (const end of ["x1", "x2"]) line.setAttribute(end, moments[at].dataset.x);
+    for (const [other, row] of moments.entries()) row.classList.toggle("on", other === selected);
+    for (const line of lines) for (const end of ["x1", "x2"]) line.setAttribute(end, moments[selected].dataset.x);
   };
 
   const slider = document.createElement("input");
@@ -45,10 +45,10 @@ for (const panel of document.querySelectorAll(".moments")) {
   slider.setAttribute("aria-label", "Event");
   slider.addEventListener("input", () => show(slider.valueAsNumber));
   panel.prepend(slider);
-  for (const [at, row] of moments.entries()) {
+  for (const [selected, row] of moments.entries()) {
     row.addEventListener("click", () => {
-      slider.value = at;
-      show(at);
+      slider.value = selected;
+      show(selected);
     });
   }
   show(0);

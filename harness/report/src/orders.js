@@ -1,30 +1,30 @@
 "use strict";
-// The reader moves the operations of a contradiction, and is told what speaks against that order.
+// Lets the reader reorder the operations of a counterexample, and explains why the chosen order is invalid.
 for (const game of document.querySelectorAll(".orders")) {
   const list = game.querySelector("ol");
-  const places = () => [...list.children].map(item => item.dataset.place).join(" ");
-  const judge = () => {
-    const order = game.querySelector(`[data-order="${places()}"]`);
+  const currentOrder = () => [...list.children].map(item => item.dataset.place).join(" ");
+  const showViolation = () => {
+    const order = game.querySelector(`[data-order="${currentOrder()}"]`);
     game.querySelector(".against").textContent = `✗ ${order.textContent}`;
   };
   const button = (item, text, label, move) => {
-    const made = document.createElement("button");
-    made.type = "button";
-    made.textContent = text;
-    made.setAttribute("aria-label", `${label}: ${item.textContent}`);
-    made.addEventListener("click", () => {
+    const element = document.createElement("button");
+    element.type = "button";
+    element.textContent = text;
+    element.setAttribute("aria-label", `${label}: ${item.textContent}`);
+    element.addEventListener("click", () => {
       move(item);
-      made.focus();
-      judge();
+      element.focus();
+      showViolation();
     });
-    return made;
+    return element;
   };
   for (const item of list.children) {
     item.prepend(
-      button(item, "↑", "Earlier", one => one.previousElementSibling?.before(one)),
-      button(item, "↓", "Later", one => one.nextElementSibling?.after(one)),
+      button(item, "↑", "Earlier", entry => entry.previousElementSibling?.before(entry)),
+      button(item, "↓", "Later", entry => entry.nextElementSibling?.after(entry)),
     );
   }
-  judge();
+  showViolation();
   game.hidden = false;
 }

@@ -1,56 +1,57 @@
 'use strict';
-// The runs of a lesson under the reader's hand. All that is shown comes from the record in #runs; the pictures are those of the page.
+// An interactive player for the runs of a lesson. All data comes from the JSON in #runs, and the diagrams are cloned
+// from templates in the page.
 (() => {
   const { values, runs } = JSON.parse(document.getElementById('runs').textContent);
   const player = document.getElementById('player');
-  const find = name => player.querySelector(name);
-  const [screen, says, note, ask, clock] = ['.screen', '.says', '.note', '.ask', 'output'].map(find);
+  const find = selector => player.querySelector(selector);
+  const [screen, narration, note, questionPanel, clock] = ['.screen', '.says', '.note', '.ask', 'output'].map(find);
   const [back, play, next, slider] = ['.back', '.play', '.next', 'input'].map(find);
-  const takes = [...player.querySelectorAll('.takes button')];
+  const runButtons = [...player.querySelectorAll('.takes button')];
   const stages = [...document.querySelectorAll('template.stage-of')];
-  const isStill = matchMedia('(prefers-reduced-motion: reduce)');
-  const SPEED = 45; // of the slider, in a second; a message takes about half of one
-  let run, far, goal, isPlaying, shownEvent, frame, since, rest;
+  const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)');
+  const SPEED = 45; // Slider units per second. A message takes about half a second.
+  let run, position, goal, isPlaying, shownEvent, frame, lastFrameTime, pauseTimer;
 
-  const element = (name, className, ...inside) => {
-    const made = document.createElement(name);
-    made.className = className;
-    made.append(...inside);
-    return made;
+  const element = (name, className, ...children) => {
+    const created = document.createElement(name);
+    created.className = className;
+    created.append(...children);
+    return created;
   };
-  const button = (text, pressed) => {
-    const made = element('button', '', text);
-    made.type = 'button';
-    made.addEventListener('click', pressed);
-    return made;
+  const button = (text, onClick) => {
+    const created = element('button', '', text);
+    created.type = 'button';
+    created.addEventListener('click', onClick);
+    return created;
   };
 
   const length = () => run.pace[run.pace.length - 1][1];
-  // the time at a place of the slider
-  const timeAt = place => {
-    const at = Math.max(1, run.pace.findIndex(([, far]) => far >= place));
-    const [[from, a], [to, b]] = [run.pace[at - 1], run.pace[at]];
-    return b > a ? from + (to - from) * (place - a) / (b - a) : to;
+  // Converts a slider position to simulated time.
+  const timeAt = offset => {
+    const index = Math.max(1, run.pace.findIndex(([, point]) => point >= offset));
+    const [[from, a], [to, b]] = [run.pace[index - 1], run.pace[index]];
+    return b > a ? from + (to - from) * (offset - a) / (b - a) : to;
   };
-  const farOf = event => run.events[event][0];
-  const eventAt = place => run.events.findLastIndex(([far]) => far <= place + 0.01);
+  const positionOf = event => run.events[event][0];
+  const eventAt = offset => run.events.findLastIndex(([point]) => point <= offset + 0.01);
 
   const chip = held => {
-    const made = element('span', `value v${held.value}`);
-    if (held.of) made.append(element('small', '', `${held.of} `));
-    made.append(values[held.value]);
-    if (held.version) made.append(element('small', '', ` ${held.version}`));
-    return made;
+    const created = element('span', `value v${held.value}`);
+    if (held.of) created.append(element('small', '', `${held.of} `));
+    created.append(values[held.value]);
+    if (held.version) created.append(element('small', '', ` ${held.version}`));
+    return created;
   };
 
-  const place = name => {
+  const hostCoordinates = name => {
     const { left, top } = run.boxes[name].style;
     return [parseFloat(left), parseFloat(top)];
   };
 
   const showHosts = time => {
     for (const [name, views] of run.hosts) {
-      const view = views.findLast(([at]) => at <= time)[1];
+      const view = views.findLast(([start]) => start <= time)[1];
       const box = run.boxes[name];
       if (box.view === view) continue;
       box.view = view;
@@ -61,192 +62,193 @@
   };
 
   const showMessages = time => {
-    run.messages.forEach((message, at) => {
-      // a lost one is seen at the wall for a while
-      const isUnderWay = message.sent <= time && time < message.ends + (message.lost ? 30 : 0);
-      let moving = run.moving.get(at);
-      if (!isUnderWay) {
+    run.messages.forEach((message, index) => {
+      // A lost message stays visible at the partition for a short time.
+      const isInFlight = message.sent <= time && time < message.ends + (message.lost ? 30 : 0);
+      let moving = run.moving.get(index);
+      if (!isInFlight) {
         if (moving) moving.remove();
-        run.moving.delete(at);
+        run.moving.delete(index);
         return;
       }
       if (!moving) {
-        const colour = message.value === null ? '' : `v${message.value}`;
-        moving = element('span', `message ${colour}`, message.value === null ? message.word : values[message.value]);
-        run.moving.set(at, moving);
+        const color = message.value === null ? '' : `v${message.value}`;
+        moving = element('span', `message ${color}`, message.value === null ? message.word : values[message.value]);
+        run.moving.set(index, moving);
         run.stage.append(moving);
       }
-      // at a cut it ends or waits, until the second half of its way
-      let way = Math.min(0.5, (time - message.sent) / message.takes);
-      if (!message.lost) way = Math.max(way, 1 - (message.ends - time) / message.takes);
-      moving.classList.toggle('stopped', way === 0.5);
-      moving.classList.toggle('lost', message.lost && way === 0.5);
-      const [[x1, y1], [x2, y2]] = [place(message.from), place(message.to)];
-      moving.style.left = `${x1 + (x2 - x1) * way}%`;
-      moving.style.top = `${y1 + (y2 - y1) * way}%`;
+      // A message that meets a partition stops halfway. It is either lost there or waits until it can travel the second
+      // half.
+      let progress = Math.min(0.5, (time - message.sent) / message.takes);
+      if (!message.lost) progress = Math.max(progress, 1 - (message.ends - time) / message.takes);
+      moving.classList.toggle('stopped', progress === 0.5);
+      moving.classList.toggle('lost', message.lost && progress === 0.5);
+      const [[x1, y1], [x2, y2]] = [hostCoordinates(message.from), hostCoordinates(message.to)];
+      moving.style.left = `${x1 + (x2 - x1) * progress}%`;
+      moving.style.top = `${y1 + (y2 - y1) * progress}%`;
     });
   };
 
   const answer = (question, chosen) => {
     question.chosen = chosen;
     showQuestion(shownEvent);
-    ask.querySelector('.reply')?.focus();
+    questionPanel.querySelector('.reply')?.focus();
   };
 
   const showQuestion = event => {
-    const question = run.questions.find(one => one.event === event);
+    const question = run.questions.find(item => item.event === event);
     const isOpen = question !== undefined && question.chosen === undefined;
     run.stage.classList.toggle('covered', isOpen && question.covers);
     for (const box of Object.values(run.boxes)) {
-      const choice = isOpen && question.covers && question.choices.find(one => one.text === box.dataset.host);
+      const choice = isOpen && question.covers && question.choices.find(item => item.text === box.dataset.host);
       box.onclick = choice ? () => answer(question, choice) : null;
       box.classList.toggle('choice', Boolean(choice));
     }
-    ask.hidden = question === undefined;
+    questionPanel.hidden = question === undefined;
     if (question === undefined) return;
     const choices = element('div', 'choices', ...question.choices.map(choice => {
-      const made = button(choice.text, () => answer(question, choice));
-      if (question.chosen) made.classList.add(choice.is_right ? 'right' : 'other');
-      made.setAttribute('aria-pressed', question.chosen === choice);
-      return made;
+      const created = button(choice.text, () => answer(question, choice));
+      if (question.chosen) created.classList.add(choice.is_right ? 'right' : 'other');
+      created.setAttribute('aria-pressed', question.chosen === choice);
+      return created;
     }));
-    ask.replaceChildren(element('p', 'question', question.asks), choices);
+    questionPanel.replaceChildren(element('p', 'question', question.asks), choices);
     if (question.chosen) {
       const reply = element('p', 'reply', `${question.chosen.reply} ${question.then}`);
       reply.tabIndex = -1;
-      ask.append(reply);
+      questionPanel.append(reply);
     }
   };
 
   const show = () => {
-    const time = timeAt(far);
+    const time = timeAt(position);
     showHosts(time);
     showMessages(time);
     for (const wall of run.walls) wall.classList.toggle('off', !(wall.dataset.from <= time && time < wall.dataset.to));
-    const event = eventAt(far);
+    const event = eventAt(position);
     if (event !== shownEvent) {
       shownEvent = event;
-      says.textContent = event < 0 ? run.begins : run.events[event][1];
-      const begins = run === runs[0] ? 'Press “Next” or move the slider.' : 'Everything else is unchanged.';
-      note.textContent = event < 0 ? begins : run.events[event][2] ?? '';
-      slider.setAttribute('aria-valuetext', says.textContent);
+      narration.textContent = event < 0 ? run.begins : run.events[event][1];
+      const hint = run === runs[0] ? 'Press “Next” or move the slider.' : 'Everything else is unchanged.';
+      note.textContent = event < 0 ? hint : run.events[event][2] ?? '';
+      slider.setAttribute('aria-valuetext', narration.textContent);
       showQuestion(event);
     }
-    slider.value = far;
+    slider.value = position;
     clock.textContent = `${(time / 1000).toFixed(3)} s`;
-    back.disabled = far <= 0;
+    back.disabled = position <= 0;
     play.textContent = isPlaying ? 'Pause' : 'Play';
-    const isOver = far >= length();
-    if (isOver) takes[runs.indexOf(run)].classList.add('seen');
-    next.textContent = isOver && unseen() ? 'Try a change' : 'Next';
-    next.disabled = isOver && !unseen();
+    const isOver = position >= length();
+    if (isOver) runButtons[runs.indexOf(run)].classList.add('seen');
+    next.textContent = isOver && nextUnseenRun() ? 'Try a change' : 'Next';
+    next.disabled = isOver && !nextUnseenRun();
   };
 
-  const unseen = () => takes.find(take => !take.classList.contains('seen'));
+  const nextUnseenRun = () => runButtons.find(runButton => !runButton.classList.contains('seen'));
   const isOpen = event => run.questions.some(question => question.event === event && question.chosen === undefined);
 
   const stop = () => {
     cancelAnimationFrame(frame);
-    clearTimeout(rest);
+    clearTimeout(pauseTimer);
     isPlaying = false;
     goal = undefined;
   };
 
-  const goalAfter = place => {
-    const event = eventAt(place) + 1;
-    return event < run.events.length ? farOf(event) : length();
+  const goalAfter = offset => {
+    const event = eventAt(offset) + 1;
+    return event < run.events.length ? positionOf(event) : length();
   };
 
-  // as long as it takes to read what is said
-  const reading = () => 900 + 45 * (says.textContent.length + note.textContent.length);
+  // Returns the time needed to read the current text, in milliseconds.
+  const readingTime = () => 900 + 45 * (narration.textContent.length + note.textContent.length);
 
   const arrived = () => {
-    far = goal;
+    position = goal;
     goal = undefined;
     show();
     if (!isPlaying) return;
-    if (far >= length() || isOpen(shownEvent)) {
+    if (position >= length() || isOpen(shownEvent)) {
       isPlaying = false;
       show();
     } else {
-      rest = setTimeout(() => go(goalAfter(far)), reading());
+      pauseTimer = setTimeout(() => animateTo(goalAfter(position)), readingTime());
     }
   };
 
   const move = now => {
-    far += (now - (since ?? now)) / 1000 * SPEED;
-    since = now;
-    if (far >= goal) { arrived(); return; }
+    position += (now - (lastFrameTime ?? now)) / 1000 * SPEED;
+    lastFrameTime = now;
+    if (position >= goal) { arrived(); return; }
     show();
     frame = requestAnimationFrame(move);
   };
 
-  const go = to => {
+  const animateTo = to => {
     cancelAnimationFrame(frame);
-    clearTimeout(rest);
-    [goal, since] = [to, undefined];
-    if (isStill.matches) arrived();
+    clearTimeout(pauseTimer);
+    [goal, lastFrameTime] = [to, undefined];
+    if (reducedMotion.matches) arrived();
     else frame = requestAnimationFrame(move);
   };
 
-  // who presses again while it moves has seen enough of it
+  // Pressing Next during an animation skips the rest of that animation.
   const forward = () => {
-    if (far >= length()) {
-      unseen()?.click();
+    if (position >= length()) {
+      nextUnseenRun()?.click();
       return;
     }
     isPlaying = false;
-    if (goal !== undefined) far = goal;
+    if (goal !== undefined) position = goal;
     screen.scrollIntoView({ block: 'nearest' });
-    go(goalAfter(far));
+    animateTo(goalAfter(position));
   };
   const backward = () => {
     stop();
-    const event = eventAt(far);
-    far = event > 0 ? farOf(event - 1) : 0;
+    const event = eventAt(position);
+    position = event > 0 ? positionOf(event - 1) : 0;
     show();
   };
 
-  const choose = at => {
+  const selectRun = index => {
     stop();
-    run = runs[at];
-    run.stage = stages[at].content.firstElementChild.cloneNode(true);
+    run = runs[index];
+    run.stage = stages[index].content.firstElementChild.cloneNode(true);
     run.boxes = Object.fromEntries([...run.stage.querySelectorAll('.host')].map(box => [box.dataset.host, box]));
     run.walls = run.stage.querySelectorAll('.wall');
     run.moving = new Map();
     screen.replaceChildren(run.stage);
-    [far, shownEvent] = [0, undefined];
+    [position, shownEvent] = [0, undefined];
     slider.max = length();
-    takes.forEach((take, other) => take.setAttribute('aria-pressed', other === at));
+    runButtons.forEach((runButton, other) => runButton.setAttribute('aria-pressed', other === index));
     show();
   };
 
   const toggle = () => {
     if (isPlaying) { stop(); show(); return; }
-    if (far >= length()) far = 0;
+    if (position >= length()) position = 0;
     isPlaying = true;
-    go(goalAfter(far));
+    animateTo(goalAfter(position));
   };
 
   next.addEventListener('click', forward);
   back.addEventListener('click', backward);
   play.addEventListener('click', toggle);
-  slider.addEventListener('input', () => { stop(); far = Number(slider.value); show(); });
-  takes.forEach((take, at) => take.addEventListener('click', () => {
-    choose(at);
+  slider.addEventListener('input', () => { stop(); position = Number(slider.value); show(); });
+  runButtons.forEach((runButton, index) => runButton.addEventListener('click', () => {
+    selectRun(index);
     screen.scrollIntoView({ block: 'nearest' });
     isPlaying = true;
     show();
-    rest = setTimeout(() => go(goalAfter(far)), reading());
+    pauseTimer = setTimeout(() => animateTo(goalAfter(position)), readingTime());
   }));
-  // the arrows go from event to event, also where the slider has the focus
+  // The arrow keys step between events, even when the slider has the focus.
   player.addEventListener('keydown', event => {
-    const does = { ArrowRight: forward, ArrowLeft: backward }[event.key];
-    if (!does) return;
+    const action = { ArrowRight: forward, ArrowLeft: backward }[event.key];
+    if (!action) return;
     event.preventDefault();
-    does();
+    action();
   });
   document.documentElement.classList.add('plays');
   player.hidden = false;
-  choose(0);
+  selectRun(0);
 })();

@@ -1,12 +1,12 @@
-"""Registers over HTTP: the first node keeps them in a file, and the others pass on what they are asked."""
+"""Registers over HTTP. The first node stores them in a file, and the other nodes forward their requests to it."""
 import http.client, http.server, os, sys
 
-KEEPER = sys.argv[1]  # the address of the first node
-IS_KEEPER = sys.argv[2] == "n1"
+PRIMARY = sys.argv[1]  # The address of the first node.
+IS_PRIMARY = sys.argv[2] == "n1"
 registers = {}
 
 
-def answer(method, path, value):
+def handle_locally(method, path, value):
     key = path.strip("/")
     if method == "GET":
         return (200, registers[key]) if key in registers else (404, "")
@@ -17,16 +17,16 @@ def answer(method, path, value):
     return 200, ""
 
 
-def passed_on(method, path, body):
-    keeper = http.client.HTTPConnection(KEEPER, 80, timeout=0.5)
+def forward(method, path, body):
+    primary = http.client.HTTPConnection(PRIMARY, 80, timeout=0.5)
     try:
-        keeper.request(method, path, body)
-        response = keeper.getresponse()
+        primary.request(method, path, body)
+        response = primary.getresponse()
         return response.status, response.read().decode()
     except OSError as error:
         return 503, f"the first node does not answer: {error}"
     finally:
-        keeper.close()
+        primary.close()
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -34,7 +34,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
-        status, text = (answer if IS_KEEPER else passed_on)(self.command, self.path, body)
+        status, text = (handle_locally if IS_PRIMARY else forward)(self.command, self.path, body)
         self.send_response(status)
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
@@ -43,7 +43,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     do_PUT = do_GET
 
 
-if IS_KEEPER:
+if IS_PRIMARY:
     journal = open("registers", "a+")
     journal.seek(0)
     registers.update(line.split() for line in journal if line.endswith("\n"))

@@ -1,6 +1,7 @@
 #!/bin/sh
-# Stands in for each privileged tool and server that the analysis scripts call, under that tool's name. It touches only $MOCK and the
-# script's temporary directory. Every call is logged to $MOCK/calls. $MOCK_FAULT is the name of a tool that fails, or one of the faults below.
+# A mock for the privileged tools and servers that the analysis scripts call. It is installed under each tool's name,
+# and only touches $MOCK and the script's temporary directory. Every call is logged to $MOCK/calls. $MOCK_FAULT is
+# either the name of a tool that should fail or one of the faults below.
 set -eu
 tool=${0##*/}
 [ "$tool" != sleep ] || exit 0

@@ -25,7 +25,7 @@ int main(int count, char **arguments) {
     if (!strcmp(arguments[1], "tested counter")) while (!stop && ++rounds != -1);
     if (!strcmp(arguments[1], "floating point")) while (!stop && sum < 5e7) sum += 1;
     if (!strcmp(arguments[1], "slow bits")) while (!stop && !(local >> 35)) asm volatile("addq $256, %0" : "+r"(local));
-    // Rounds that the engine executes on trial must leave no trace.
+    // Iterations that the engine executes speculatively must have no visible effect.
     printf("stop: %d\n", stop);
     if (!strcmp(arguments[1], "branching counter") && rounds != local / 1000) puts("the counters disagree");
     pthread_join(thread, 0);

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Nodes for the tests: `node.py WORKLOAD` keeps its promises, and `node.py WORKLOAD wrong` lacks one rule."""
+"""Maelstrom test nodes. `node.py WORKLOAD` runs a correct node, and `node.py WORKLOAD wrong` runs a buggy variant."""
 import json
 import os
 import select
@@ -8,156 +8,156 @@ import time
 
 
 class Node:
-    """Lines in and out. A node does one thing at a time."""
+    """A single-threaded node that reads and writes one JSON message per line."""
 
     def __init__(self):
-        self.rest, self.waiting, self.asked = b"", [], 0
+        self.buffer, self.queued, self.last_id = b"", [], 0
 
-    def lines(self, seconds):
-        """What has come, after waiting for it so long at most."""
-        if b"\n" not in self.rest and select.select([0], [], [], max(seconds, 0))[0]:
+    def receive(self, seconds):
+        """Returns the messages that have arrived. Waits up to `seconds` for input."""
+        if b"\n" not in self.buffer and select.select([0], [], [], max(seconds, 0))[0]:
             new = os.read(0, 1 << 20)
             if not new:
                 sys.exit()
-            self.rest += new
-        *lines, self.rest = self.rest.split(b"\n")
+            self.buffer += new
+        *lines, self.buffer = self.buffer.split(b"\n")
         return [json.loads(line) for line in lines]
 
     def send(self, dest, **body):
         print(json.dumps({"src": self.name, "dest": dest, "body": body}), flush=True)
 
-    def ask(self, dest, **body):
-        """Asks a service; what else comes meanwhile is handled later."""
-        self.asked += 1
-        self.send(dest, msg_id=self.asked, **body)
-        answer, end = None, time.time() + 1
-        while answer is None:
+    def call(self, dest, **body):
+        """Sends a request to a service and returns the response. Other messages are queued in the meantime."""
+        self.last_id += 1
+        self.send(dest, msg_id=self.last_id, **body)
+        response, end = None, time.time() + 1
+        while response is None:
             if time.time() >= end:
                 raise TimeoutError
-            for message in self.lines(end - time.time()):
-                if message["body"].get("in_reply_to") == self.asked:
-                    answer = message["body"]
+            for message in self.receive(end - time.time()):
+                if message["body"].get("in_reply_to") == self.last_id:
+                    response = message["body"]
                 else:
-                    self.waiting.append(message)
-        return answer
+                    self.queued.append(message)
+        return response
 
-    def run(self, handlers, every=None):
-        """Answers requests with what their handlers return, and calls `every` now and then."""
+    def run(self, handlers, on_tick=None):
+        """Responds to each request with the result of its handler, and calls `on_tick` every half second."""
         due = 0
         while True:
-            messages, self.waiting = self.waiting, []
-            for message in messages or self.lines(due - time.time() if every else 60):
-                body, answer = message["body"], None
+            messages, self.queued = self.queued, []
+            for message in messages or self.receive(due - time.time() if on_tick else 60):
+                body, response = message["body"], None
                 if body["type"] == "init":
-                    self.name, self.others = body["node_id"], [n for n in body["node_ids"] if n != body["node_id"]]
-                    answer = {}
+                    self.name, self.peers = body["node_id"], [n for n in body["node_ids"] if n != body["node_id"]]
+                    response = {}
                 elif "in_reply_to" not in body:
                     try:
-                        answer = handlers[body["type"]](body)
+                        response = handlers[body["type"]](body)
                     except TimeoutError:
-                        answer = {"type": "error", "code": 0, "text": "timeout"}
-                if answer is not None and "msg_id" in body:
-                    self.send(message["src"], **{"type": body["type"] + "_ok", "in_reply_to": body["msg_id"], **answer})
-            if every and time.time() >= due:
-                every()
+                        response = {"type": "error", "code": 0, "text": "timeout"}
+                if response is not None and "msg_id" in body:
+                    self.send(message["src"], **{"type": body["type"] + "_ok", "in_reply_to": body["msg_id"], **response})
+            if on_tick and time.time() >= due:
+                on_tick()
                 due = time.time() + 0.5
 
 
-node, workload, wrong = Node(), sys.argv[1], sys.argv[2:] == ["wrong"]
+node, workload, is_buggy = Node(), sys.argv[1], sys.argv[2:] == ["wrong"]
 
 
 def echo():
     last = []
 
-    def answer(body):
+    def handle(body):
         last.append(body["echo"])
-        return {"echo": last[-2 if wrong and len(last) > 9 else -1]}
+        return {"echo": last[-2 if is_buggy and len(last) > 9 else -1]}
 
-    node.run({"echo": answer})
+    node.run({"echo": handle})
 
 
 def unique_ids():
-    given = [0]
+    last_id = [0]
 
     def generate(body):
-        given[0] += 1
-        return {"id": given[0] if wrong else f"{node.name}-{given[0]}"}
+        last_id[0] += 1
+        return {"id": last_id[0] if is_buggy else f"{node.name}-{last_id[0]}"}
 
     node.run({"generate": generate})
 
 
-def known(add, element, shown):
-    """A set that nodes tell one another: all of it again and again, or wrongly each element once."""
+def gossip_set(add, element, read_field):
+    """A replicated set. Nodes periodically gossip the whole set. The buggy variant sends each element only once."""
     elements = set()
 
-    def added(body):
+    def handle_add(body):
         elements.add(body[element])
-        if wrong:
-            for other in node.others:
-                node.send(other, type="tell", elements=[body[element]])
+        if is_buggy:
+            for peer in node.peers:
+                node.send(peer, type="tell", elements=[body[element]])
         return {}
 
-    def tell():
-        if not wrong:
-            for other in node.others:
-                node.send(other, type="tell", elements=sorted(elements))
+    def gossip():
+        if not is_buggy:
+            for peer in node.peers:
+                node.send(peer, type="tell", elements=sorted(elements))
 
-    read = lambda body: {shown: sorted(elements)}
-    told = lambda body: elements.update(body["elements"])
-    node.run({add: added, "read": read, "tell": told, "topology": lambda body: {}}, tell)
+    read = lambda body: {read_field: sorted(elements)}
+    handle_gossip = lambda body: elements.update(body["elements"])
+    node.run({add: handle_add, "read": read, "tell": handle_gossip, "topology": lambda body: {}}, gossip)
 
 
 def counter():
-    """What each node has added and taken, of which the others know the newest; or wrongly what they heard of once."""
+    """A counter. Nodes gossip each node's total increments and decrements. The buggy variant sends each delta once."""
     sums = {}
 
     def add(body):
         sign = "+" if body["delta"] > 0 else "-"
         key = node.name + sign
         sums[key] = sums.get(key, 0) + abs(body["delta"])
-        if wrong:
-            for other in node.others:
-                node.send(other, type="more", key=key, amount=abs(body["delta"]))
+        if is_buggy:
+            for peer in node.peers:
+                node.send(peer, type="more", key=key, amount=abs(body["delta"]))
         return {}
 
-    def tell():
-        if not wrong:
-            for other in node.others:
-                node.send(other, type="tell", sums=sums)
+    def gossip():
+        if not is_buggy:
+            for peer in node.peers:
+                node.send(peer, type="tell", sums=sums)
 
-    def told(body):
+    def handle_gossip(body):
         for key, amount in body["sums"].items():
             sums[key] = max(sums.get(key, 0), amount)
 
-    def more(body):
+    def handle_delta(body):
         sums[body["key"]] = sums.get(body["key"], 0) + body["amount"]
 
     read = lambda body: {"value": sum(amount if key[-1] == "+" else -amount for key, amount in sums.items())}
-    node.run({"add": add, "read": read, "tell": told, "more": more}, tell)
+    node.run({"add": add, "read": read, "tell": handle_gossip, "more": handle_delta}, gossip)
 
 
 def lin_kv():
-    """Asks a service, which wrongly is one that shows old states."""
+    """Forwards requests to `lin-kv`. The buggy variant uses `seq-kv`, which can return stale values."""
 
-    def pass_on(body):
-        answer = node.ask("seq-kv" if wrong else "lin-kv", **{k: v for k, v in body.items() if k != "msg_id"})
-        return {k: v for k, v in answer.items() if k != "in_reply_to"}
+    def forward(body):
+        response = node.call("seq-kv" if is_buggy else "lin-kv", **{k: v for k, v in body.items() if k != "msg_id"})
+        return {k: v for k, v in response.items() if k != "in_reply_to"}
 
-    node.run({"read": pass_on, "write": pass_on, "cas": pass_on})
+    node.run({"read": forward, "write": forward, "cas": forward})
 
 
-def change(key, first, update):
-    """Changes a value of `lin-kv` in one step, or wrongly in two."""
+def update_value(key, initial, update):
+    """Updates a value in `lin-kv` with a compare-and-set. The buggy variant uses an unconditional write instead."""
     while True:
-        answer = node.ask("lin-kv", type="read", key=key)
-        old = answer.get("value", first)
+        response = node.call("lin-kv", type="read", key=key)
+        old = response.get("value", initial)
         new, result = update(json.loads(json.dumps(old)))
         if new == old:
             return result
-        if wrong:
-            node.ask("lin-kv", type="write", key=key, value=new)
+        if is_buggy:
+            node.call("lin-kv", type="write", key=key, value=new)
             return result
-        if node.ask("lin-kv", type="cas", key=key, **{"from": old}, to=new, create_if_not_exists=True)["type"] == "cas_ok":
+        if node.call("lin-kv", type="cas", key=key, **{"from": old}, to=new, create_if_not_exists=True)["type"] == "cas_ok":
             return result
 
 
@@ -175,25 +175,25 @@ def transactions():
                 done.append([f, key, value])
             return state, done
 
-        return {"txn": change("state", {}, run)}
+        return {"txn": update_value("state", {}, run)}
 
     node.run({"txn": txn})
 
 
 def kafka():
     def send(body):
-        return {"offset": change("log " + body["key"], [], lambda log: (log + [body["msg"]], len(log)))}
+        return {"offset": update_value("log " + body["key"], [], lambda log: (log + [body["msg"]], len(log)))}
 
     def poll(body):
-        logs = {key: node.ask("lin-kv", type="read", key="log " + key).get("value", []) for key in body["offsets"]}
+        logs = {key: node.call("lin-kv", type="read", key="log " + key).get("value", []) for key in body["offsets"]}
         return {"msgs": {key: list(enumerate(logs[key]))[start:][:50] for key, start in body["offsets"].items()}}
 
     def commit(body):
-        change("committed", {}, lambda all: ({**all, **{k: max(v, all.get(k, 0)) for k, v in body["offsets"].items()}}, 0))
+        update_value("committed", {}, lambda all: ({**all, **{k: max(v, all.get(k, 0)) for k, v in body["offsets"].items()}}, 0))
         return {}
 
     def committed(body):
-        offsets = node.ask("lin-kv", type="read", key="committed").get("value", {})
+        offsets = node.call("lin-kv", type="read", key="committed").get("value", {})
         return {"offsets": {key: offsets[key] for key in body["keys"] if key in offsets}}
 
     node.run({"send": send, "poll": poll, "commit_offsets": commit, "list_committed_offsets": committed})
@@ -202,8 +202,8 @@ def kafka():
 {
     "echo": echo,
     "unique-ids": unique_ids,
-    "broadcast": lambda: known("broadcast", "message", "messages"),
-    "g-set": lambda: known("add", "element", "value"),
+    "broadcast": lambda: gossip_set("broadcast", "message", "messages"),
+    "g-set": lambda: gossip_set("add", "element", "value"),
     "g-counter": counter,
     "pn-counter": counter,
     "lin-kv": lin_kv,

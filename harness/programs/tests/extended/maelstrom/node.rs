@@ -1,8 +1,8 @@
-//! The nodes of `node.py` in a compiled language: `node WORKLOAD` keeps its promises, `node WORKLOAD wrong` lacks one
-//! rule.
+//! A Rust version of the nodes in `node.py`. `node WORKLOAD` runs a correct node, and `node WORKLOAD wrong` runs a
+//! buggy variant.
 //!
-//! It stands alone, so that `rustc node.rs` makes it. JSON stays text here: a value is a part of the line that it came
-//! in.
+//! This file has no dependencies, so `rustc node.rs` can build it. JSON values are kept as text: each value is a
+//! substring of its input line.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{BufRead, Write, stdin, stdout};
@@ -10,36 +10,36 @@ use std::sync::{Arc, Mutex};
 use std::thread::{sleep, spawn};
 use std::time::Duration;
 
-/// The parts of a list or an object, between its commas.
-fn parts(json: &str) -> Vec<&str> {
-    let (inside, mut found, mut from) = (&json[1..json.len() - 1], Vec::new(), 0);
-    let (mut depth, mut is_text, mut is_escaped) = (0, false, false);
-    for (at, letter) in inside.char_indices() {
-        match letter {
+/// Splits a JSON array or object at its top-level commas.
+fn split_items(json: &str) -> Vec<&str> {
+    let (inside, mut elements, mut from) = (&json[1..json.len() - 1], Vec::new(), 0);
+    let (mut depth, mut in_string, mut is_escaped) = (0, false, false);
+    for (index, character) in inside.char_indices() {
+        match character {
             _ if is_escaped => is_escaped = false,
             '\\' => is_escaped = true,
-            '"' => is_text = !is_text,
-            _ if is_text => {}
+            '"' => in_string = !in_string,
+            _ if in_string => {}
             '[' | '{' => depth += 1,
             ']' | '}' => depth -= 1,
             ',' if depth == 0 => {
-                found.push(inside[from..at].trim());
-                from = at + 1;
+                elements.push(inside[from..index].trim());
+                from = index + 1;
             }
             _ => {}
         }
     }
-    found.extend(Some(inside[from..].trim()).filter(|part| !part.is_empty()));
-    found
+    elements.extend(Some(inside[from..].trim()).filter(|part| !part.is_empty()));
+    elements
 }
 
-/// The fields of an object; no name here has a quote in it.
+/// Returns the fields of a JSON object. Field names must not contain quotes.
 fn fields(json: &str) -> BTreeMap<String, String> {
     let field = |part: &str| {
         let (name, value) = part[1..].split_once('"').unwrap();
         (name.to_owned(), value.trim_start().trim_start_matches(':').trim().to_owned())
     };
-    parts(json).into_iter().map(field).collect()
+    split_items(json).into_iter().map(field).collect()
 }
 
 fn object(fields: &BTreeMap<String, String>) -> String {
@@ -54,12 +54,12 @@ fn list(items: impl IntoIterator<Item = impl ToString>) -> String {
 #[derive(Default)]
 struct Node {
     name: String,
-    others: Vec<String>,
-    waiting: VecDeque<String>,
-    asked: u64,
-    is_wrong: bool,
-    /// What is known: elements, or sums by the node that added them.
-    known: BTreeMap<String, i64>,
+    peers: Vec<String>,
+    queued: VecDeque<String>,
+    last_id: u64,
+    is_buggy: bool,
+    /// The replicated state. It holds either the elements of a set or each node's counter totals.
+    replicated: BTreeMap<String, i64>,
 }
 
 fn send(src: &str, dest: &str, body: &str) {
@@ -77,36 +77,36 @@ fn line() -> String {
 }
 
 impl Node {
-    fn tell(&self, body: &str) {
-        self.others.iter().for_each(|other| send(&self.name, other, body));
+    fn broadcast(&self, body: &str) {
+        self.peers.iter().for_each(|peer| send(&self.name, peer, body));
     }
 
-    /// Asks a service, and keeps what else comes meanwhile.
-    fn ask(&mut self, service: &str, mut body: BTreeMap<String, String>) -> BTreeMap<String, String> {
-        self.asked += 1;
-        body.insert("msg_id".into(), self.asked.to_string());
+    /// Sends a request to a service and waits for the response. Other messages are queued in the meantime.
+    fn call(&mut self, service: &str, mut body: BTreeMap<String, String>) -> BTreeMap<String, String> {
+        self.last_id += 1;
+        body.insert("msg_id".into(), self.last_id.to_string());
         send(&self.name, &format!("\"{service}\""), &object(&body));
         loop {
             let line = line();
-            let answer = fields(&fields(&line)["body"]);
-            if answer.get("in_reply_to") == Some(&self.asked.to_string()) {
-                return answer;
+            let response = fields(&fields(&line)["body"]);
+            if response.get("in_reply_to") == Some(&self.last_id.to_string()) {
+                return response;
             }
-            self.waiting.push_back(line);
+            self.queued.push_back(line);
         }
     }
 
     fn read(&mut self, key: &str) -> Option<String> {
         let read = [("type", "\"read\""), ("key", key)].map(|(name, value)| (name.to_owned(), value.to_owned()));
-        self.ask("lin-kv", read.into()).remove("value")
+        self.call("lin-kv", read.into()).remove("value")
     }
 
-    /// Changes a value of `lin-kv` in one step, or wrongly in two.
-    fn change<T>(&mut self, key: &str, first: &str, update: impl Fn(&str) -> (String, T)) -> T {
+    /// Updates a value in `lin-kv` with a compare-and-set. The buggy variant uses an unconditional write instead.
+    fn update_value<T>(&mut self, key: &str, initial: &str, update: impl Fn(&str) -> (String, T)) -> T {
         loop {
-            let old = self.read(key).unwrap_or_else(|| first.to_owned());
+            let old = self.read(key).unwrap_or_else(|| initial.to_owned());
             let (new, result) = update(&old);
-            let kind = if self.is_wrong { "\"write\"" } else { "\"cas\"" };
+            let kind = if self.is_buggy { "\"write\"" } else { "\"cas\"" };
             let all = [
                 ("type", kind),
                 ("key", key),
@@ -116,7 +116,7 @@ impl Node {
                 ("create_if_not_exists", "true"),
             ];
             let all = all.map(|(name, value)| (name.to_owned(), value.to_owned()));
-            if self.ask("lin-kv", all.into())["type"] != "\"error\"" {
+            if self.call("lin-kv", all.into())["type"] != "\"error\"" {
                 return result;
             }
         }
@@ -126,72 +126,75 @@ impl Node {
 fn transaction(state: &str, steps: &str) -> (String, String) {
     let mut state = fields(state);
     let step = |step: &str| {
-        let [f, key, value] = parts(step)[..] else { panic!("{step}") };
-        let held = state.entry(key.to_owned()).or_insert_with(|| "null".into());
+        let [f, key, value] = split_items(step)[..] else { panic!("{step}") };
+        let current = state.entry(key.to_owned()).or_insert_with(|| "null".into());
         match f {
-            "\"r\"" => return list([f, key, held]),
-            "\"w\"" => *held = value.to_owned(),
-            _ if held == "null" => *held = list([value]),
-            _ => *held = list(parts(held).into_iter().chain([value])),
+            "\"r\"" => return list([f, key, current]),
+            "\"w\"" => *current = value.to_owned(),
+            _ if current == "null" => *current = list([value]),
+            _ => *current = list(split_items(current).into_iter().chain([value])),
         }
         step.to_owned()
     };
-    let done = list(parts(steps).into_iter().map(step).collect::<Vec<_>>());
+    let done = list(split_items(steps).into_iter().map(step).collect::<Vec<_>>());
     (object(&state), done)
 }
 
-/// What a node answers beside the type: fields of JSON.
-fn answer(node: &mut Node, workload: &str, body: &BTreeMap<String, String>) -> String {
-    let (is_wrong, kind) = (node.is_wrong, body["type"].trim_matches('"'));
+/// Handles a request and returns the JSON fields of the response, except for `type`. A response from a service is
+/// returned as a complete object after a leading space.
+fn handle_request(node: &mut Node, workload: &str, body: &BTreeMap<String, String>) -> String {
+    let (is_buggy, kind) = (node.is_buggy, body["type"].trim_matches('"'));
     match (workload, kind) {
-        ("echo", _) if is_wrong => ",\"echo\":\"something else\"".into(),
+        ("echo", _) if is_buggy => ",\"echo\":\"something else\"".into(),
         ("echo", _) => format!(",\"echo\":{}", body["echo"]),
         ("unique-ids", _) => {
-            node.asked += 1;
-            let name = if is_wrong { "" } else { node.name.trim_matches('"') };
-            format!(",\"id\":\"{name} {}\"", node.asked)
+            node.last_id += 1;
+            let name = if is_buggy { "" } else { node.name.trim_matches('"') };
+            format!(",\"id\":\"{name} {}\"", node.last_id)
         }
         ("broadcast" | "g-set", "broadcast" | "add") => {
             let element = body.get("message").unwrap_or_else(|| &body["element"]);
-            node.known.insert(element.clone(), 1);
-            if is_wrong {
-                node.tell(&format!("{{\"type\":\"tell\",\"known\":{{\"{element}\":1}}}}"));
+            node.replicated.insert(element.clone(), 1);
+            if is_buggy {
+                node.broadcast(&format!("{{\"type\":\"tell\",\"known\":{{\"{element}\":1}}}}"));
             }
             String::new()
         }
-        ("broadcast", "read") => format!(",\"messages\":{}", list(node.known.keys())),
-        ("g-set", "read") => format!(",\"value\":{}", list(node.known.keys())),
+        ("broadcast", "read") => format!(",\"messages\":{}", list(node.replicated.keys())),
+        ("g-set", "read") => format!(",\"value\":{}", list(node.replicated.keys())),
         (_, "add") => {
             let delta: i64 = body["delta"].parse().unwrap();
             let key = format!("{}{}", node.name.trim_matches('"'), if delta > 0 { "+" } else { "-" });
-            *node.known.entry(key.clone()).or_default() += delta.abs();
-            if is_wrong {
-                node.tell(&format!("{{\"type\":\"more\",\"key\":\"{key}\",\"amount\":{}}}", delta.abs()));
+            *node.replicated.entry(key.clone()).or_default() += delta.abs();
+            if is_buggy {
+                node.broadcast(&format!("{{\"type\":\"more\",\"key\":\"{key}\",\"amount\":{}}}", delta.abs()));
             }
             String::new()
         }
         ("g-counter" | "pn-counter", "read") => {
             let signed = |(key, amount): (&String, &i64)| if key.ends_with('+') { *amount } else { -amount };
-            format!(",\"value\":{}", node.known.iter().map(signed).sum::<i64>())
+            format!(",\"value\":{}", node.replicated.iter().map(signed).sum::<i64>())
         }
         ("lin-kv", _) => {
-            let mut answer = node.ask(if is_wrong { "seq-kv" } else { "lin-kv" }, body.clone());
-            answer.remove("in_reply_to");
-            format!(" {}", object(&answer))
+            let mut response = node.call(if is_buggy { "seq-kv" } else { "lin-kv" }, body.clone());
+            response.remove("in_reply_to");
+            format!(" {}", object(&response))
         }
-        (_, "txn") => format!(",\"txn\":{}", node.change("\"state\"", "{}", |state| transaction(state, &body["txn"]))),
+        (_, "txn") => {
+            format!(",\"txn\":{}", node.update_value("\"state\"", "{}", |state| transaction(state, &body["txn"])))
+        }
         (_, "send") => {
             let add = |log: &str| {
-                let log = parts(log);
+                let log = split_items(log);
                 (list(log.iter().chain([&&*body["msg"]])), log.len())
             };
-            format!(",\"offset\":{}", node.change(&body["key"], "[]", add))
+            format!(",\"offset\":{}", node.update_value(&body["key"], "[]", add))
         }
         (_, "poll") => {
             let mut messages = BTreeMap::new();
             for (key, from) in fields(&body["offsets"]) {
                 let log = node.read(&format!("\"{key}\"")).unwrap_or_else(|| "[]".into());
-                let new = parts(&log).into_iter().enumerate().skip(from.parse().unwrap()).take(50);
+                let new = split_items(&log).into_iter().enumerate().skip(from.parse().unwrap()).take(50);
                 messages.insert(key, list(new.map(|(offset, message)| format!("[{offset},{message}]"))));
             }
             format!(",\"msgs\":{}", object(&messages))
@@ -201,54 +204,58 @@ fn answer(node: &mut Node, workload: &str, body: &BTreeMap<String, String>) -> S
     }
 }
 
-/// What another node says.
-fn hear(node: &mut Node, body: &BTreeMap<String, String>) {
-    if let Some(known) = body.get("known") {
-        for (key, amount) in fields(known) {
-            let held = node.known.entry(key).or_default();
-            *held = amount.parse::<i64>().unwrap().max(*held);
+/// Applies a gossip message from another node.
+fn handle_gossip(node: &mut Node, body: &BTreeMap<String, String>) {
+    if let Some(replicated) = body.get("known") {
+        for (key, amount) in fields(replicated) {
+            let current = node.replicated.entry(key).or_default();
+            *current = amount.parse::<i64>().unwrap().max(*current);
         }
     } else if let Some(amount) = body.get("amount") {
-        *node.known.entry(body["key"].trim_matches('"').to_owned()).or_default() += amount.parse::<i64>().unwrap();
+        *node.replicated.entry(body["key"].trim_matches('"').to_owned()).or_default() += amount.parse::<i64>().unwrap();
     }
 }
 
 fn main() {
-    let words: Vec<String> = std::env::args().skip(1).collect();
-    let node = Arc::new(Mutex::new(Node { is_wrong: words.len() > 1, ..Node::default() }));
-    let tells = ["broadcast", "g-set", "g-counter", "pn-counter"].contains(&&*words[0]) && words.len() == 1;
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let node = Arc::new(Mutex::new(Node { is_buggy: arguments.len() > 1, ..Node::default() }));
+    let gossips = ["broadcast", "g-set", "g-counter", "pn-counter"].contains(&&*arguments[0]) && arguments.len() == 1;
     loop {
-        let early = node.lock().unwrap().waiting.pop_front();
-        let message = fields(&early.unwrap_or_else(line));
+        let queued_line = node.lock().unwrap().queued.pop_front();
+        let message = fields(&queued_line.unwrap_or_else(line));
         let (src, body) = (&message["src"], fields(&message["body"]));
-        let mut node_now = node.lock().unwrap();
+        let mut locked_node = node.lock().unwrap();
         if body["type"] == "\"init\"" {
-            node_now.name = body["node_id"].clone();
-            let all: BTreeSet<&str> = parts(&body["node_ids"]).into_iter().collect();
-            node_now.others = all.into_iter().filter(|other| *other != node_now.name).map(str::to_owned).collect();
-            if tells {
+            locked_node.name = body["node_id"].clone();
+            let all: BTreeSet<&str> = split_items(&body["node_ids"]).into_iter().collect();
+            locked_node.peers = all.into_iter().filter(|peer| *peer != locked_node.name).map(str::to_owned).collect();
+            if gossips {
                 let node = node.clone();
                 spawn(move || {
                     loop {
                         sleep(Duration::from_millis(500));
                         let node = node.lock().unwrap();
-                        let known = node.known.iter().map(|(key, amount)| (key.clone(), amount.to_string())).collect();
-                        node.tell(&format!("{{\"type\":\"tell\",\"known\":{}}}", object(&known)));
+                        let replicated =
+                            node.replicated.iter().map(|(key, amount)| (key.clone(), amount.to_string())).collect();
+                        node.broadcast(&format!("{{\"type\":\"tell\",\"known\":{}}}", object(&replicated)));
                     }
                 });
             }
         }
         let Some(msg_id) = body.get("msg_id") else {
-            hear(&mut node_now, &body);
+            handle_gossip(&mut locked_node, &body);
             continue;
         };
-        let has_begun = !["\"init\"", "\"topology\""].contains(&&*body["type"]);
-        let answer = if has_begun { answer(&mut node_now, &words[0], &body) } else { String::new() };
-        // What a service answered is passed on whole.
-        let reply = match answer.strip_prefix(" {") {
+        let is_workload_request = !["\"init\"", "\"topology\""].contains(&&*body["type"]);
+        let response =
+            if is_workload_request { handle_request(&mut locked_node, &arguments[0], &body) } else { String::new() };
+        // A response from a service is forwarded with all of its fields.
+        let reply = match response.strip_prefix(" {") {
             Some(rest) => format!("{{\"in_reply_to\":{msg_id},{rest}"),
-            None => format!("{{\"type\":\"{}_ok\",\"in_reply_to\":{msg_id}{answer}}}", body["type"].trim_matches('"')),
+            None => {
+                format!("{{\"type\":\"{}_ok\",\"in_reply_to\":{msg_id}{response}}}", body["type"].trim_matches('"'))
+            }
         };
-        send(&node_now.name, src, &reply);
+        send(&locked_node.name, src, &reply);
     }
 }

@@ -78,7 +78,7 @@ OPERATIONS: dict[str, Callable[[str, str], object]] = {
     "writable": lambda path, _: os.access(path, os.W_OK),
 }
 
-# When both paths of a call are wrong, the engine and Linux may report different errors.
+# When both paths of a call are invalid, the engine and Linux may report different errors.
 TWO_PATHS = ["rename", "link"]
 
 

@@ -1,4 +1,5 @@
-# DNS, gossip and metrics over UDP: borders, senders, peers, and what a socket says when nobody listens.
+# Checks UDP message boundaries, senders, connected peers, and the errors when no socket is listening. DNS, gossip and
+# metrics protocols rely on this behavior.
 import errno, os, socket, time
 
 
@@ -9,30 +10,30 @@ def outcome(action, *arguments):
         return errno.errorcode[error.errno]
 
 
-def at(address="127.0.0.1"):
-    end = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-    end.bind((address, 0))
-    end.setblocking(False)
-    return end
+def bound_socket(address="127.0.0.1"):
+    sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    sock.bind((address, 0))
+    sock.setblocking(False)
+    return sock
 
 
-one, other, third = at(), at(), at("0.0.0.0")
-print("nothing yet:", outcome(one.recv, 10), "- nobody to send to:", outcome(one.send, b"x"))
+first, second, third = bound_socket(), bound_socket(), bound_socket("0.0.0.0")
+print("nothing yet:", outcome(first.recv, 10), "- nobody to send to:", outcome(first.send, b"x"))
 for text in b"first", b"", b"third and long":
-    one.sendto(text, other.getsockname())
-print("peeked:", other.recv(10, socket.MSG_PEEK))
-print("each alone:", other.recv(100), other.recv(100), *other.recvmsg(5)[::2])
-one.connect(other.getsockname())
-third.sendto(b"from elsewhere", one.getsockname())
+    first.sendto(text, second.getsockname())
+print("peeked:", second.recv(10, socket.MSG_PEEK))
+print("each alone:", second.recv(100), second.recv(100), *second.recvmsg(5)[::2])
+first.connect(second.getsockname())
+third.sendto(b"from elsewhere", first.getsockname())
 third.sendto(b"to all addresses", ("127.0.0.1", third.getsockname()[1]))
-print("only from its peer:", outcome(one.recv, 100), "- others as before:", third.recv(100))
-os.write(one.fileno(), b"written")
-print(os.read(other.fileno(), 100), one.getpeername() == other.getsockname())
-one.sendmsg([b"in ", b"parts"])
-into = bytearray(3), bytearray(9)
-print(other.recvmsg_into(into)[0], *into)
-print("too long:", outcome(one.send, bytes(65508)), "- longest:", one.send(bytes(65507)), len(other.recv(1 << 17)))
-other.close()
-one.send(b"to nobody")
+print("only from its peer:", outcome(first.recv, 100), "- others as before:", third.recv(100))
+os.write(first.fileno(), b"written")
+print(os.read(second.fileno(), 100), first.getpeername() == second.getsockname())
+first.sendmsg([b"in ", b"parts"])
+buffers = bytearray(3), bytearray(9)
+print(second.recvmsg_into(buffers)[0], *buffers)
+print("too long:", outcome(first.send, bytes(65508)), "- longest:", first.send(bytes(65507)), len(second.recv(1 << 17)))
+second.close()
+first.send(b"to nobody")
 time.sleep(0.1)
-print("nobody there:", outcome(one.send, b"again"), outcome(one.recv, 10))
+print("nobody there:", outcome(first.send, b"again"), outcome(first.recv, 10))

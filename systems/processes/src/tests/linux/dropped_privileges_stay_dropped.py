@@ -1,4 +1,4 @@
-# Daemons drop root, and then check that no call gives it back.
+# Daemons drop root privileges and then check that no system call can restore them.
 import os
 
 if os.getuid() == 0:

@@ -1,4 +1,5 @@
-# Pools of connections in clients and proxies: what is read and written after the other side has closed, or has broken it off.
+# Checks reads and writes after the peer has closed or reset the connection. Connection pools in clients and proxies
+# rely on these results.
 import errno, select, socket, struct, time
 
 listener = socket.create_server(("127.0.0.1", 0))
@@ -11,34 +12,34 @@ def outcome(action, *arguments):
         return errno.errorcode[error.errno]
 
 
-def after(title, *actions):
+def check(title, *actions):
     client = socket.create_connection(listener.getsockname())
     server = listener.accept()[0]
     server.settimeout(5)
     for action in actions:
         action(client, server)
     time.sleep(0.1)
-    watch = select.poll()
-    watch.register(server, select.POLLIN | select.POLLOUT | select.POLLRDHUP)
-    print(title, watch.poll(0)[0][1], end=" ")
-    seen = [outcome(server.recv, 10), outcome(server.recv, 10)]
+    poller = select.poll()
+    poller.register(server, select.POLLIN | select.POLLOUT | select.POLLRDHUP)
+    print(title, poller.poll(0)[0][1], end=" ")
+    results = [outcome(server.recv, 10), outcome(server.recv, 10)]
     for _ in range(2):
-        seen.append(outcome(server.send, b"x"))
+        results.append(outcome(server.send, b"x"))
         time.sleep(0.1)
-    print(*seen, outcome(server.recv, 10))
+    print(*results, outcome(server.recv, 10))
 
 
-def resets(client, server):
+def reset_on_close(client, server):
     client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
 
 
-after("closed:", lambda client, _: client.close())
-after("closed after data:", lambda client, _: client.send(b"last"), lambda client, _: client.close())
-after("half closed:", lambda client, _: client.shutdown(socket.SHUT_WR))
-after("broken off:", resets, lambda client, _: client.close())
-after("closed with unread data:", lambda _, server: server.send(b"unread"), lambda client, _: client.close())
+check("closed:", lambda client, _: client.close())
+check("closed after data:", lambda client, _: client.send(b"last"), lambda client, _: client.close())
+check("half closed:", lambda client, _: client.shutdown(socket.SHUT_WR))
+check("broken off:", reset_on_close, lambda client, _: client.close())
+check("closed with unread data:", lambda _, server: server.send(b"unread"), lambda client, _: client.close())
 
-# What was sent on one machine is there at once, also for who does not wait.
+# Data sent over loopback is available immediately, even to a nonblocking reader.
 client = socket.create_connection(listener.getsockname())
 listener.setblocking(False)
 server = listener.accept()[0]

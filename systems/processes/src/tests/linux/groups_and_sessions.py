@@ -1,30 +1,31 @@
-# Shells, supervisors and pg_ctl end all that they started: signals go to process groups, and a daemon's own session is not among them.
+# A signal to a process group reaches its members, but not a daemon that has its own session. Shells, supervisors and
+# pg_ctl use process groups to stop their children.
 import os, signal, time
 
-def child(work):
-    number = os.fork()
-    if number == 0:
+def spawn(work):
+    pid = os.fork()
+    if pid == 0:
         work()
         time.sleep(30)
         os._exit(0)
-    return number
+    return pid
 
-os.setpgid(0, 0)  # so that the signals below reach nobody else
-same = child(lambda: None)
-own = child(lambda: os.setpgid(0, 0))
-session = child(os.setsid)
+os.setpgid(0, 0)  # Start a new group so that the signals below reach no other process.
+same_group = spawn(lambda: None)
+own_group = spawn(lambda: os.setpgid(0, 0))
+session = spawn(os.setsid)
 time.sleep(0.2)
-print("groups:", os.getpgid(same) == os.getpgrp(), os.getpgid(own) == own, os.getpgid(session) == session)
-print("sessions:", os.getsid(same) == os.getsid(0), os.getsid(own) == os.getsid(0), os.getsid(session) == session)
-for what in (lambda: os.setpgid(session, 0), lambda: os.killpg(10 ** 6, 0), lambda: os.kill(10 ** 6, 0), lambda: os.waitpid(10 ** 6, 0)):
+print("groups:", os.getpgid(same_group) == os.getpgrp(), os.getpgid(own_group) == own_group, os.getpgid(session) == session)
+print("sessions:", os.getsid(same_group) == os.getsid(0), os.getsid(own_group) == os.getsid(0), os.getsid(session) == session)
+for call in (lambda: os.setpgid(session, 0), lambda: os.killpg(10 ** 6, 0), lambda: os.kill(10 ** 6, 0), lambda: os.waitpid(10 ** 6, 0)):
     try:
-        print(what())
+        print(call())
     except OSError as error:
         print(error.strerror)
 signal.signal(signal.SIGTERM, signal.SIG_IGN)
 signal.signal(signal.SIGUSR1, signal.SIG_IGN)
-os.killpg(own, signal.SIGKILL)
-print("of the group", -own == -os.waitpid(-own, 0)[0])
+os.killpg(own_group, signal.SIGKILL)
+print("of the group", -own_group == -os.waitpid(-own_group, 0)[0])
 os.killpg(0, signal.SIGUSR1)
 print("the same group ended by", os.WTERMSIG(os.waitpid(0, 0)[1]) == signal.SIGUSR1)
 print("the session goes on:", os.waitpid(-1, os.WNOHANG))

@@ -1,4 +1,5 @@
-// nginx's master and old event loops: a signal tells who owns a descriptor that there is input.
+// A signal notifies the owner of a descriptor when input arrives. nginx's master process and older event loops rely on
+// this signal.
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <signal.h>
@@ -7,8 +8,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-static volatile int came;
-static void on_input(int signal) { came++; }
+static volatile int signal_count;
+static void on_input(int signal) { signal_count++; }
 
 int main(void) {
     int ends[2], on = 1;
@@ -22,5 +23,5 @@ int main(void) {
         _exit(0);
     }
     pause();
-    printf("input came by a signal: %d\n", came > 0);
+    printf("input came by a signal: %d\n", signal_count > 0);
 }

@@ -1,11 +1,12 @@
-# Raft stores and databases keep a file or a folder `log`: it is not there before they make it, and has what they write.
+# Raft stores and databases create a file or directory named `log`. It must not exist before they create it, and it must
+# contain exactly the data that they write.
 import os
 
-def tried(what, act):
+def report(label, action):
     try:
-        print(what, act())
+        print(label, action())
     except OSError as error:
-        print(what, error.strerror)
+        print(label, error.strerror)
 
 def read():
     with open("log") as file:
@@ -16,9 +17,9 @@ def write(mode, text):
         return file.write(text)
 
 print(os.listdir("."), os.path.exists("log"))
-tried("read:", read)
-tried("removed:", lambda: os.remove("log"))
-tried("truncated:", lambda: os.truncate(os.path.abspath("log"), 0))
+report("read:", read)
+report("removed:", lambda: os.remove("log"))
+report("truncated:", lambda: os.truncate(os.path.abspath("log"), 0))
 os.mkdir("log")
 open("log/first", "w").close()
 print("a folder:", os.listdir("log"), os.path.isdir("log"))
@@ -27,7 +28,7 @@ print("written:", write("a", "one "), write("a", "two"), read())
 os.write(2, b"")
 os.rename("log", "log.1")
 print("renamed:", os.path.exists("log"), sorted(os.listdir(".")))
-tried("exclusive:", lambda: write("x", "three"))
+report("exclusive:", lambda: write("x", "three"))
 with open("new", "w") as file:
     file.write("four")
 os.replace("new", "log")

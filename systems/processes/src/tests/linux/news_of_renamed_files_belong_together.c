@@ -1,4 +1,5 @@
-// Synchronising tools (Syncthing, lsyncd): a file that is renamed has one event for each of its names, and one number joins them.
+// A rename produces one inotify event for each name, and both events have the same cookie. File synchronization tools
+// such as Syncthing and lsyncd rely on the cookie.
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/inotify.h>
@@ -15,10 +16,10 @@ int main(void) {
     unlink("third");
     char events[4096];
     int size = read(watcher, events, sizeof events);
-    unsigned last = 0;
-    for (char *at = events; at < events + size; at += sizeof(struct inotify_event) + ((struct inotify_event *)at)->len) {
-        struct inotify_event *event = (void *)at;
-        printf("%x %s%s\n", event->mask, event->name, event->cookie && event->cookie == last ? " is the same" : "");
-        last = event->cookie;
+    unsigned last_cookie = 0;
+    for (char *cursor = events; cursor < events + size; cursor += sizeof(struct inotify_event) + ((struct inotify_event *)cursor)->len) {
+        struct inotify_event *event = (void *)cursor;
+        printf("%x %s%s\n", event->mask, event->name, event->cookie && event->cookie == last_cookie ? " is the same" : "");
+        last_cookie = event->cookie;
     }
 }

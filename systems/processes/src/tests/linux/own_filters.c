@@ -1,4 +1,5 @@
-// OpenSSH, Chromium and systemd's services lock themselves up: their filter allows few calls, and those work as before.
+// A process can install a seccomp filter that allows only a few system calls, and those calls must still work. OpenSSH,
+// Chromium and systemd services sandbox themselves this way.
 #include <errno.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -15,7 +16,7 @@
 #define ALLOW(call) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_##call, 0, 1), BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
 #define REFUSE(call, how) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_##call, 0, 1), BPF_STMT(BPF_RET | BPF_K, how)
 
-static const struct sock_filter steps[] = {
+static const struct sock_filter instructions[] = {
     BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
     ALLOW(read), ALLOW(write), ALLOW(poll), ALLOW(clock_nanosleep), ALLOW(exit_group), ALLOW(rt_sigreturn),
     REFUSE(getppid, SECCOMP_RET_ERRNO | EDOM),
@@ -25,12 +26,12 @@ static const struct sock_filter steps[] = {
 };
 
 static int trapped;
-static void on_trap(int signal, siginfo_t *told, void *context) { trapped = told->si_syscall; }
+static void on_trap(int signal, siginfo_t *info, void *context) { trapped = info->si_syscall; }
 
-static void locked_up(int in, int out) {
+static void run_sandboxed(int in, int out) {
     char byte = 0;
     struct sigaction action = {.sa_sigaction = on_trap, .sa_flags = SA_SIGINFO};
-    struct sock_fprog filter = {sizeof steps / sizeof *steps, (struct sock_filter *)steps};
+    struct sock_fprog filter = {sizeof instructions / sizeof *instructions, (struct sock_filter *)instructions};
     sigaction(SIGSYS, &action, 0);
     prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
     dprintf(out, "filter: %d\n", prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter));
@@ -53,7 +54,7 @@ int main(void) {
     pipe(ends);
     setbuf(stdout, 0);
     if (!fork()) {
-        locked_up(ends[0], 1);
+        run_sandboxed(ends[0], 1);
         _exit(0);
     }
     usleep(1000);

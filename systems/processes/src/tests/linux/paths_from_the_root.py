@@ -1,12 +1,13 @@
-# rsync, systemd and container runtimes go to a file step by step from the root, so that no link leads them astray.
+# rsync, systemd and container runtimes open a path one component at a time from the root, so that a symlink cannot
+# redirect them.
 import os
 
 def walk(path, flags=os.O_RDONLY):
-    folder = os.open("/", os.O_PATH | os.O_DIRECTORY)
-    *above, last = [part for part in path.split("/") if part]
-    for part in above:
-        folder = os.open(part, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW, dir_fd=folder)
-    return os.open(last, flags, dir_fd=folder)
+    directory = os.open("/", os.O_PATH | os.O_DIRECTORY)
+    *parents, last = [part for part in path.split("/") if part]
+    for part in parents:
+        directory = os.open(part, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW, dir_fd=directory)
+    return os.open(last, flags, dir_fd=directory)
 
 home = os.getcwd()
 with open("file", "w") as file:
@@ -21,10 +22,10 @@ print(open(home[1:] + "/file").read(), open("tmp/paths-from-the-root/file").read
 os.chdir("tmp/paths-from-the-root/inner")
 print(open("../file").read(), os.getcwd())
 os.chdir(home)
-steps = "../" * home.count("/")
-print(open(steps + "tmp/paths-from-the-root/file").read(), open(home + "/" + steps + "etc/passwd").read(5))
-print(os.path.samefile(steps + home[1:] + "/file", "file"), os.path.exists(steps + "usr/bin"))
-os.chdir(steps)
+up_to_root = "../" * home.count("/")
+print(open(up_to_root + "tmp/paths-from-the-root/file").read(), open(home + "/" + up_to_root + "etc/passwd").read(5))
+print(os.path.samefile(up_to_root + home[1:] + "/file", "file"), os.path.exists(up_to_root + "usr/bin"))
+os.chdir(up_to_root)
 print(os.getcwd(), os.path.isdir("usr"), os.path.exists(home[1:] + "/file"))
 for path in "file", "inner":
     (os.rmdir if path == "inner" else os.remove)("tmp/paths-from-the-root/" + path)

@@ -1,4 +1,5 @@
-# Node.js and Java resolve the paths of their own files, and tools ask what a descriptor is: what they are told is the file.
+# A resolved path must refer to the original file. Node.js and Java resolve the paths of their own files, and other
+# tools look up the path of a descriptor.
 import os, tempfile
 
 with open("file", "w") as file:
@@ -27,7 +28,7 @@ with tempfile.NamedTemporaryFile() as file:
     print(os.readlink(f"/proc/self/fd/{file.fileno()}") == file.name)
 for number in range(300):
     open(f"folder/{number}", "w").close()
-for entry in os.scandir("folder"):  # files come and go meanwhile, as when a folder is removed
+for entry in os.scandir("folder"):  # Remove files during the scan, as a recursive delete does.
     print(end="" if entry.inode() == os.stat(entry.path).st_ino else "another file")
     if entry.is_file():
         os.remove(entry.path)

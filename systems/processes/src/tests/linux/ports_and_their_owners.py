@@ -1,13 +1,14 @@
-# Servers that restart, run twice, or share a port (SO_REUSEADDR, SO_REUSEPORT): who may bind and listen beside whom.
+# Checks which sockets can bind and listen on the same port with SO_REUSEADDR and SO_REUSEPORT. These rules affect
+# servers that restart, run twice or share a port.
 import errno, itertools, socket
 
-REUSES = {"nothing": None, "address": socket.SO_REUSEADDR, "port": socket.SO_REUSEPORT}
+REUSE_OPTIONS = {"nothing": None, "address": socket.SO_REUSEADDR, "port": socket.SO_REUSEPORT}
 
 
-def bound(kind, address, port, reuses):
+def try_bind(kind, address, port, reuse_option):
     server = socket.socket(socket.AF_INET, kind)
-    if reuses:
-        server.setsockopt(socket.SOL_SOCKET, reuses, 1)
+    if reuse_option:
+        server.setsockopt(socket.SOL_SOCKET, reuse_option, 1)
     try:
         server.bind((address, port))
         if kind == socket.SOCK_STREAM:
@@ -17,16 +18,16 @@ def bound(kind, address, port, reuses):
         return server, errno.errorcode[error.errno]
 
 
-for kind, (name, reuses) in itertools.product((socket.SOCK_STREAM, socket.SOCK_DGRAM), REUSES.items()):
+for kind, (name, reuse_option) in itertools.product((socket.SOCK_STREAM, socket.SOCK_DGRAM), REUSE_OPTIONS.items()):
     for first, second in ("127.0.0.1", "127.0.0.1"), ("0.0.0.0", "127.0.0.1"), ("127.0.0.1", "127.0.0.2"):
-        one, _ = bound(kind, first, 0, reuses)
-        other, result = bound(kind, second, one.getsockname()[1], reuses)
+        first_socket, _ = try_bind(kind, first, 0, reuse_option)
+        second_socket, result = try_bind(kind, second, first_socket.getsockname()[1], reuse_option)
         print(kind.name, "reuses", name, first, "beside", second + ":", result)
-        one.close()
-        other.close()
+        first_socket.close()
+        second_socket.close()
 
-one, _ = bound(socket.SOCK_STREAM, "127.0.0.1", 0, None)
-port = one.getsockname()[1]
-one.close()
-print("after a close:", bound(socket.SOCK_STREAM, "127.0.0.1", port, None)[1])
-print("elsewhere:", bound(socket.SOCK_STREAM, "192.0.2.1", 0, None)[1])
+first_socket, _ = try_bind(socket.SOCK_STREAM, "127.0.0.1", 0, None)
+port = first_socket.getsockname()[1]
+first_socket.close()
+print("after a close:", try_bind(socket.SOCK_STREAM, "127.0.0.1", port, None)[1])
+print("elsewhere:", try_bind(socket.SOCK_STREAM, "192.0.2.1", 0, None)[1])

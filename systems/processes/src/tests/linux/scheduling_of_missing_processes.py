@@ -1,4 +1,5 @@
-# Supervisors that pin their workers learn when a worker is gone.
+# Scheduling calls fail for a process that has exited. Supervisors that pin workers to CPUs use the error to detect a
+# dead worker.
 import errno, os
 
 if (child := os.fork()) == 0:

@@ -1,4 +1,5 @@
-// Programs in C that call select in a loop with one timeout for all of it (curl, old daemons): Linux takes off what has passed.
+// Linux subtracts the elapsed time from the timeout of select. C programs such as curl and older daemons rely on this
+// behavior when they use one timeout for a whole loop.
 #include <stdio.h>
 #include <sys/select.h>
 #include <sys/time.h>
@@ -7,15 +8,15 @@
 int main(void) {
     int ends[2];
     pipe(ends);
-    struct timeval left = {0, 100000};
-    for (int nth = 0; nth < 3; nth++) {
+    struct timeval remaining = {0, 100000};
+    for (int round = 0; round < 3; round++) {
         fd_set reads;
         FD_ZERO(&reads);
         FD_SET(ends[0], &reads);
-        if (nth == 1) write(ends[1], "x", 1);
-        if (nth == 2) read(ends[0], &(char){0}, 1), left.tv_sec = 0, left.tv_usec = 200000;
-        int ready = select(ends[0] + 1, &reads, 0, 0, &left);
-        printf("ready: %d, left: %s\n", ready, left.tv_sec >= 4 ? "most" : left.tv_sec || left.tv_usec ? "some" : "nothing");
-        if (!nth) left.tv_sec = 5;
+        if (round == 1) write(ends[1], "x", 1);
+        if (round == 2) read(ends[0], &(char){0}, 1), remaining.tv_sec = 0, remaining.tv_usec = 200000;
+        int ready = select(ends[0] + 1, &reads, 0, 0, &remaining);
+        printf("ready: %d, left: %s\n", ready, remaining.tv_sec >= 4 ? "most" : remaining.tv_sec || remaining.tv_usec ? "some" : "nothing");
+        if (!round) remaining.tv_sec = 5;
     }
 }

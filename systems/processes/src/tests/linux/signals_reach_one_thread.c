@@ -1,4 +1,5 @@
-// Go and the JVM have threads that wait while another one handles SIGCHLD; supervisors ask who sent a signal, and take several by sigwaitinfo.
+// A signal interrupts only one thread. In Go and the JVM, other threads keep waiting while one thread handles SIGCHLD.
+// Supervisors check which process sent a signal, and wait for several signals with sigwaitinfo.
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
@@ -8,16 +9,16 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static int handled, from_child, in_first;
-static pthread_t first;
+static int handled, from_child, in_main_thread;
+static pthread_t main_thread;
 
-static void on_signal(int signal, siginfo_t *told, void *context) {
+static void on_signal(int signal, siginfo_t *info, void *context) {
     handled++;
-    from_child = told->si_pid;
-    in_first = pthread_equal(pthread_self(), first);
+    from_child = info->si_pid;
+    in_main_thread = pthread_equal(pthread_self(), main_thread);
 }
 
-static void *sleeps(void *rest) {
+static void *sleep_briefly(void *unused) {
     struct timespec time = {0, 300000000};
     return nanosleep(&time, 0) ? "interrupted" : "slept";
 }
@@ -25,9 +26,9 @@ static void *sleeps(void *rest) {
 int main(void) {
     struct sigaction action = {.sa_sigaction = on_signal, .sa_flags = SA_SIGINFO | SA_RESTART};
     sigaction(SIGUSR1, &action, 0);
-    first = pthread_self();
+    main_thread = pthread_self();
     pthread_t others[3];
-    for (int i = 0; i < 3; i++) pthread_create(&others[i], 0, sleeps, 0);
+    for (int i = 0; i < 3; i++) pthread_create(&others[i], 0, sleep_briefly, 0);
     int ends[2];
     char byte;
     pipe(ends);
@@ -40,29 +41,29 @@ int main(void) {
         _exit(7);
     }
     printf("read goes on after the handler: %zd\n", read(ends[0], &byte, 1));
-    printf("handled %d, by the first thread: %d, from the child: %d\n", handled, in_first, from_child == child);
+    printf("handled %d, by the first thread: %d, from the child: %d\n", handled, in_main_thread, from_child == child);
     for (int i = 0; i < 3; i++) {
-        void *how;
-        pthread_join(others[i], &how);
-        printf("another thread %s\n", (char *)how);
+        void *result;
+        pthread_join(others[i], &result);
+        printf("another thread %s\n", (char *)result);
     }
     waitpid(child, 0, 0);
 
-    sigset_t some;
-    sigemptyset(&some);
-    sigaddset(&some, SIGCHLD);
-    sigaddset(&some, SIGRTMIN + 1);
-    sigprocmask(SIG_BLOCK, &some, 0);
+    sigset_t mask;
+    sigemptyset(&mask);
+    sigaddset(&mask, SIGCHLD);
+    sigaddset(&mask, SIGRTMIN + 1);
+    sigprocmask(SIG_BLOCK, &mask, 0);
     if (!(child = fork())) _exit(9);
-    siginfo_t told;
-    int signal = sigwaitinfo(&some, &told);
-    printf("%s of the child: %d, status %d, code %d\n", strsignal(signal), told.si_pid == child, told.si_status, told.si_code);
+    siginfo_t info;
+    int signal = sigwaitinfo(&mask, &info);
+    printf("%s of the child: %d, status %d, code %d\n", strsignal(signal), info.si_pid == child, info.si_status, info.si_code);
     waitpid(child, 0, 0);
     sigqueue(getpid(), SIGRTMIN + 1, (union sigval){.sival_int = 42});
-    struct signalfd_siginfo read_told;
-    int descriptor = signalfd(-1, &some, SFD_NONBLOCK);
-    printf("signalfd: %zd, ", read(descriptor, &read_told, sizeof read_told));
-    printf("value %d, from itself: %d, ", read_told.ssi_int, read_told.ssi_pid == getpid());
-    printf("then %zd", read(descriptor, &read_told, sizeof read_told));
+    struct signalfd_siginfo fd_info;
+    int descriptor = signalfd(-1, &mask, SFD_NONBLOCK);
+    printf("signalfd: %zd, ", read(descriptor, &fd_info, sizeof fd_info));
+    printf("value %d, from itself: %d, ", fd_info.ssi_int, fd_info.ssi_pid == getpid());
+    printf("then %zd", read(descriptor, &fd_info, sizeof fd_info));
     printf(", %s\n", strerror(errno));
 }

@@ -1,4 +1,5 @@
-# ss, netstat and lsof, and scripts that wait with them until a server listens (Galera's): sockets have owners, and are gone when closed.
+# /proc lists each open socket and its owner, and omits closed sockets. ss, netstat and lsof read this data, and scripts
+# such as Galera's use those tools to wait until a server listens.
 import os, socket
 
 def sockets(kind):
@@ -6,22 +7,22 @@ def sockets(kind):
         rows = [line.split() for line in file.readlines()[1:]]
     return {row[9]: (row[1], row[2], row[3]) for row in rows}
 
-def found(kind, own):
-    inode = os.readlink(f"/proc/{os.getpid()}/fd/{own.fileno()}")[len("socket:["):-1]
+def lookup(kind, sock):
+    inode = os.readlink(f"/proc/{os.getpid()}/fd/{sock.fileno()}")[len("socket:["):-1]
     local, remote, state = sockets(kind).get(inode, ("none:", "none:", ""))
-    port = own.getsockname()[1]
+    port = sock.getsockname()[1]
     return local.split(":")[0], int(local.split(":")[1] or "0", 16) == port, remote.split(":")[0], state
 
 listener = socket.create_server(("127.0.0.1", 0))
-print("listens:", found("tcp", listener))
+print("listens:", lookup("tcp", listener))
 client = socket.create_connection(listener.getsockname())
 server, _ = listener.accept()
-print("connected:", found("tcp", client), found("tcp", server))
-everywhere = socket.create_server(("::", 0), family=socket.AF_INET6)
-print("IPv6:", found("tcp6", everywhere))
+print("connected:", lookup("tcp", client), lookup("tcp", server))
+wildcard = socket.create_server(("::", 0), family=socket.AF_INET6)
+print("IPv6:", lookup("tcp6", wildcard))
 datagrams = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 datagrams.bind(("127.0.0.1", 0))
-print("UDP:", found("udp", datagrams))
+print("UDP:", lookup("udp", datagrams))
 port = "%04X" % listener.getsockname()[1]
 listener.close()
 print("closed:", any(local.endswith(port) and state == "0A" for local, _, state in sockets("tcp").values()))

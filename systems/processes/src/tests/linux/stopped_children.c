@@ -1,4 +1,5 @@
-// Shells and PostgreSQL ask not to be disturbed when a child is only stopped (SA_NOCLDSTOP), and learn of its end all the same.
+// With SA_NOCLDSTOP, a parent gets SIGCHLD when a child exits but not when the child stops. Shells and PostgreSQL use
+// this flag.
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -6,7 +7,7 @@
 #include <unistd.h>
 
 static volatile int codes[8], count;
-static void on_child(int signal, siginfo_t *told, void *context) { codes[count++ % 8] = told->si_code; }
+static void on_child(int signal, siginfo_t *info, void *context) { codes[count++ % 8] = info->si_code; }
 
 static void watch(int flags) {
     struct sigaction action = {.sa_sigaction = on_child, .sa_flags = SA_SIGINFO | SA_RESTART | flags};

@@ -12,7 +12,7 @@ static int ends[2], polls;
 static void *work(void *padding) {
     for (int round = 0; round < 120; round++) {
         uint64_t token;
-        // The padding moves the end of the thread's turn across all calls.
+        // The padding varies the system call at which the thread's time slice ends.
         for (long call = 0; call < (long)padding; call++) getppid();
         if (polls) poll(&(struct pollfd){ends[0], POLLIN}, 1, -1);
         read(ends[0], &token, sizeof token);

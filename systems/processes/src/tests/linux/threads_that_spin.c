@@ -1,4 +1,5 @@
-// Busy queues and spin locks (LMAX Disruptor, DPDK, Go's and Java's): other threads run while one waits in a loop without a system call.
+// Other threads must run while one thread spins without making system calls. The LMAX Disruptor, DPDK, Go and Java use
+// such busy-wait queues and spin locks.
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -10,7 +11,7 @@ static atomic_int turn, stop;
 static atomic_flag lock = ATOMIC_FLAG_INIT;
 static long guarded;
 
-static void *answers(void *unused) {
+static void *respond(void *unused) {
     for (int i = 0; i < 50; i++) {
         while (atomic_load(&turn) != 1);
         if (i % 10 == 0) usleep(1000);
@@ -19,7 +20,7 @@ static void *answers(void *unused) {
     return 0;
 }
 
-static void *adds(void *unused) {
+static void *increment(void *unused) {
     for (int i = 0; i < 20; i++) {
         while (atomic_flag_test_and_set(&lock)) _mm_pause();
         guarded++;
@@ -29,7 +30,7 @@ static void *adds(void *unused) {
     return 0;
 }
 
-static void *stops(void *unused) {
+static void *set_stop(void *unused) {
     usleep(20000);
     atomic_store(&stop, 1);
     return 0;
@@ -37,17 +38,17 @@ static void *stops(void *unused) {
 
 int main(void) {
     pthread_t threads[3];
-    pthread_create(&threads[0], 0, answers, 0);
+    pthread_create(&threads[0], 0, respond, 0);
     for (int i = 0; i < 50; i++) {
         atomic_store(&turn, 1);
         while (atomic_load(&turn)) _mm_pause();
     }
     pthread_join(threads[0], 0);
     puts("50 answers");
-    for (int i = 0; i < 3; i++) pthread_create(&threads[i], 0, adds, 0);
+    for (int i = 0; i < 3; i++) pthread_create(&threads[i], 0, increment, 0);
     for (int i = 0; i < 3; i++) pthread_join(threads[i], 0);
     printf("%ld under a spin lock\n", guarded);
-    pthread_create(&threads[0], 0, stops, 0);
+    pthread_create(&threads[0], 0, set_stop, 0);
     struct timespec start, now;
     clock_gettime(CLOCK_MONOTONIC, &start);
     do clock_gettime(CLOCK_MONOTONIC, &now);
@@ -55,7 +56,7 @@ int main(void) {
     printf("seen before the time is over: %d\n", atomic_load(&stop));
     pthread_join(threads[0], 0);
     atomic_store(&stop, 0);
-    pthread_create(&threads[0], 0, stops, 0);
+    pthread_create(&threads[0], 0, set_stop, 0);
     while (!atomic_load(&stop)) __rdtsc();
     puts("seen by a loop that reads the counter");
     pthread_join(threads[0], 0);

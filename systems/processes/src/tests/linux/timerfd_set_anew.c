@@ -1,4 +1,5 @@
-// Schedulers that never read their timer (Erlang's, MongoDB's): once it is set anew, it is not ready before it rings again.
+// After a timerfd is rearmed, it is not readable until it expires again. The schedulers of Erlang and MongoDB rely on
+// this behavior, because they never read their timers.
 #include <poll.h>
 #include <stdio.h>
 #include <sys/timerfd.h>
@@ -7,8 +8,8 @@
 static int timer;
 
 static void set(long ms) {
-    struct itimerspec to = {.it_value = {ms / 1000, ms % 1000 * 1000000}};
-    timerfd_settime(timer, 0, &to, 0);
+    struct itimerspec setting = {.it_value = {ms / 1000, ms % 1000 * 1000000}};
+    timerfd_settime(timer, 0, &setting, 0);
 }
 
 static void show(const char *when, int wait_ms) {

@@ -1,8 +1,9 @@
-# Supervisors (s6, supervisord) and PostgreSQL's clients show by which file a socket is reached.
+# Unix sockets report the paths that they are bound to. Supervisors (s6, supervisord) and PostgreSQL clients display
+# these paths.
 import os, socket, tempfile
 
-with tempfile.TemporaryDirectory() as folder:
-    path = os.path.join(folder, "socket")
+with tempfile.TemporaryDirectory() as directory:
+    path = os.path.join(directory, "socket")
     listener = socket.socket(socket.AF_UNIX)
     listener.bind(path)
     listener.listen()
@@ -12,11 +13,11 @@ with tempfile.TemporaryDirectory() as folder:
     server, peer = listener.accept()
     print(listener.getsockname() == path, client.getpeername() == path, server.getsockname() == path)
     print(peer == path + "-client", server.getpeername() == peer, client.getsockname() == peer)
-    one, other = (socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) for _ in range(2))
-    one.bind(path + "-one")
-    other.bind("relative")
-    one.sendto(b"text", os.path.abspath("relative"))
-    other.setblocking(False)
-    text, sender = other.recvfrom(10)
-    print(text, sender == path + "-one", other.getsockname())
+    first, second = (socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) for _ in range(2))
+    first.bind(path + "-one")
+    second.bind("relative")
+    first.sendto(b"text", os.path.abspath("relative"))
+    second.setblocking(False)
+    text, sender = second.recvfrom(10)
+    print(text, sender == path + "-one", second.getsockname())
     print(socket.socket(socket.AF_UNIX).getsockname() == "")
