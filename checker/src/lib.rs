@@ -12,7 +12,7 @@
 //!     {:process 0, :type :ok,     :f :write, :value 1}
 //!     {:process 1, :type :invoke, :f :read,  :value nil}
 //!     {:process 1, :type :ok,     :f :read,  :value nil}"#;
-//! let history = formats::read(&history[..], None).expect("Jepsen's maps are detected").history;
+//! let history = formats::read(&history[..], None).expect("the history is valid EDN").history;
 //! let Verdict::Invalid(evidence) = linearizable::register().check(&history) else { panic!("the read is stale") };
 //! assert_eq!(evidence[0].anomaly, "stale-read");
 //! assert_eq!(evidence[0].operations, [0, 2]);

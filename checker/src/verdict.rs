@@ -119,7 +119,7 @@ impl Verdict {
     }
 }
 
-/// A pure, bounded judge of histories.
+/// A pure function from a history to a verdict, with bounded resource usage.
 ///
 /// # Examples
 ///

@@ -1,7 +1,9 @@
-//! The standard run: 5 nodes, 10 clients, 30 simulated seconds, some 2,000 HTTP operations, 5 ms ticks, partitions and
-//! crashes, history and checks included. Prints its CPU time, and the memory of many runs in one process.
+//! Measures the CPU time of the standard run, and the memory usage of many runs in one process.
 //!
-//! `cargo bench --bench standard_run` takes 50 runs; with `NETSPLIT_BENCH_RUNS=1000` it shows that memory does
+//! The standard run has 5 nodes, 10 clients, 5 ms ticks, partitions and crashes. It performs about 2,000 HTTP
+//! operations in 30 simulated seconds. The measurement includes recording and checking the history.
+//!
+//! `cargo bench --bench standard_run` performs 50 runs. Set `NETSPLIT_BENCH_RUNS=1000` to check that memory usage does
 //! not grow.
 
 use std::time::Duration;

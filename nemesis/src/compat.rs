@@ -40,7 +40,7 @@ impl Fault {
         self.describe(hosts)
     }
 
-    /// The earlier name of [`Fault::hits_messages`].
+    /// The earlier name of [`Fault::affects_messages`].
     #[doc(hidden)]
     #[deprecated(since = "0.2.0", note = "renamed to `hits_messages`")]
     pub fn is_weather(&self) -> bool {

@@ -79,7 +79,7 @@ pub enum DiskFaultKind {
     Slow(u64),
 }
 
-/// Something that breaks.
+/// A failure that the nemesis can inject.
 ///
 /// # Examples
 ///

@@ -1,30 +1,31 @@
-//! Faults as data, schedules of them drawn from a seed, and their injection into a simulation.
+//! Defines faults as data, generates fault schedules from a seed, and injects the faults into a simulation.
 //!
 //! To write your own nemesis, define a [`Nemesis`] that returns a [`Schedule`] of [`Step`]s. Select the built-in
 //! nemeses by name. The modules in the table below are internal.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`fault`], [`step`] | a [`Fault`], and a [`Step`]: a fault with its time, its length and a stable id |
-//! | `class`, `family` | Groups of faults: by mechanism, and by the name that claims use |
-//! | [`target`] | whom a fault hits |
-//! | `display`, `limits` | a fault as a person reads it, and what it may not be |
-//! | `episodes` | faults one after another, with healthy times between them |
-//! | [`partition`], [`mid_write`], [`mid_message`], [`one_way`], [`flapping`], [`swizzle`] | links that are cut |
-//! | [`lone_host`] | the same where a cluster is one host: the clients are cut off from it |
-//! | [`crash`], [`power`], [`pause`], [`leader`] | processes and machines that stop |
-//! | [`depose`] | leaders that fall one after another |
-//! | [`interleave`] | threads of real programs that run in other orders |
-//! | [`skew`], [`slow`], [`message_faults`], [`disk`] | clocks, links, messages and disks that do wrong |
-//! | [`uneven_disks`], [`lull`] | what the machines are like, and when clients rest, without any fault |
-//! | [`lengths`] | the same faults for as long as real servers need to react |
-//! | [`swarm`] | another mix of families for each seed |
-//! | [`inject`] | begins and ends the steps of a schedule in a running simulation |
+//! | [`fault`], [`step`] | Define [`Fault`] and [`Step`], which adds a start time, a duration and a stable ID. |
+//! | `class`, `family` | Group faults by mechanism, and by the name that claims use. |
+//! | [`target`] | Selects the hosts that a fault affects. |
+//! | `display`, `limits` | Format and validate faults. |
+//! | `episodes` | Schedules consecutive faults with healthy periods between them. |
+//! | [`partition`], [`one_way`], [`flapping`], [`swizzle`] | Partition the network. |
+//! | [`mid_write`], [`mid_message`] | Time a fault to a disk write or to a message in flight. |
+//! | [`lone_host`] | Partitions the clients from a cluster that has only one host. |
+//! | [`crash`], [`power`], [`pause`], [`leader`] | Kill or pause processes, and power off machines. |
+//! | [`depose`] | Deposes one leader after another. |
+//! | [`interleave`] | Varies the thread schedule of real programs. |
+//! | [`skew`], [`slow`], [`message_faults`], [`disk`] | Inject clock skew, latency, message faults and disk faults. |
+//! | [`uneven_disks`], [`lull`] | Vary disk speeds and add idle periods. These conditions are not faults. |
+//! | [`lengths`] | Stretches faults so that real servers have time to react. |
+//! | [`swarm`] | Selects a different mix of fault families for each seed. |
+//! | [`inject`] | Starts and ends the steps of a schedule in a running simulation. |
 //!
 //! The manual page "Extending netsplit" lists the steps to add a kind of fault.
 //!
-//! **Architecture invariant:** the nemesis never looks at a node's state but for what the node publishes on its
-//! `InvariantMonitor`, and every step ends by its own heal.
+//! **Architecture invariant:** the nemesis sees only the state that a node publishes to its `InvariantMonitor`. Every
+//! step heals its own fault when it ends.
 
 // Modules that handle faults may not use wildcard arms, so a new kind of fault is a compile error in each `match`.
 #[deny(clippy::wildcard_enum_match_arm)]

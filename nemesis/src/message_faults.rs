@@ -1,5 +1,6 @@
-//! Faults of single messages: they are lost, doubled, overtaken, damaged, or queue for a narrow link
-//! (`netsplit_runtime::net::conditions` says what that is on a link between nodes, and what TCP makes of it).
+//! Faults that affect individual messages: loss, duplication, reordering, corruption and limited bandwidth.
+//!
+//! `netsplit_runtime::net::conditions` describes their effect on links between nodes and on TCP connections.
 
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;

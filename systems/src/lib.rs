@@ -1,36 +1,36 @@
-//! The systems under test: real node code that listens on sockets, and the clients that ask it.
+//! The example systems and their buggy variants. Each system is real node code that listens on sockets.
 //!
-//! What every system stands on, in the order in which a reader needs it:
+//! The systems share these building blocks:
 //!
-//! | part | what it is |
+//! | Module | Contents |
 //! |---|---|
-//! | [`node`] | what a node is given: its name, its peers, its disk, clock, randomness and network |
-//! | [`net`] | the network: links and their faults, connections between nodes, HTTP, requests and replies |
-//! | [`membership`] | who the other nodes are, which of them answer, and what each says of itself |
-//! | [`system`] | what a system is, as data: what it offers, promises and gives up, and how it comes to fail |
-//! | `redis` | a Redis in this process, and the host that it or a real one runs on |
-//! | [`raft`] | a log that all nodes replicate; also the shortener `raft` |
-//! | [`hash_ring`] | which node owns a key |
-//! | [`drop_in`] | `tokio`, `axum` and `reqwest` on what a node is given, for services that were written without netsplit |
+//! | [`node`] | A node's name, peers, disk, clock, random number generator and network |
+//! | [`net`] | Network links and their faults, connections, HTTP and RPC |
+//! | [`membership`] | Failure detection, and the state that each node announces to its peers |
+//! | [`system`] | The description of a system: its operations, guarantees and known failure modes |
+//! | `redis` | An embedded Redis server and its simulated host |
+//! | [`raft`] | A replicated log, and the link shortener that is built on it |
+//! | [`hash_ring`] | Consistent hashing, which assigns keys to nodes |
+//! | [`drop_in`] | Simulated replacements for parts of `tokio`, `axum` and `reqwest` |
 //!
 //! The modules `node`, `net`, `system`, `redis` and `drop_in` are re-exported from [`netsplit_runtime`].
 //!
-//! The systems themselves:
+//! The remaining modules contain the systems:
 //!
-//! | part | what it is |
+//! | Module | Contents |
 //! |---|---|
-//! | [`shortener`] | the link shortener: its HTTP interface, its client, and its variants |
-//! | [`ping_pong`] | counts of pings, broadcast |
-//! | [`leader`] | one leader with a lease, and a job that only one node at a time may do |
-//! | [`mailbox`] | messages between nodes, with what a plain link promises |
-//! | [`map_reduce`] | word counts, in chunks |
-//! | [`groups`], [`registry`] | process groups, and global names |
-//! | [`supervisor`] | named processes that run once somewhere in the cluster, and go on elsewhere when their node dies |
-//! | [`catalog`] | the list of all systems, which the harness finds at link time |
-//! | [`planted`] | systems with bugs that the harness itself must find or survive |
+//! | [`shortener`] | The link shortener, with its HTTP API, its client and its implementations |
+//! | [`ping_pong`] | Ping counters that are broadcast to all nodes |
+//! | [`leader`] | Leader election with a lease, and a job that only one node may run at a time |
+//! | [`mailbox`] | Messages between nodes, with the guarantees of a single connection |
+//! | [`map_reduce`] | A distributed word count |
+//! | [`groups`], [`registry`] | Process groups and a global name registry |
+//! | [`supervisor`] | Named processes that run once in the cluster and restart elsewhere if their node fails |
+//! | [`catalog`] | The list of all systems, which is registered at link time |
+//! | [`planted`] | Deliberately broken systems that test netsplit itself |
 //!
-//! **Architecture invariant:** a node knows nothing of tests, seeds or faults. Its randomness, clock, disk and links
-//! come in with [`node::Node`].
+//! **Architecture invariant:** a node knows nothing about tests, seeds or faults. It accesses randomness, the clock,
+//! the disk and the network only through [`node::Node`].
 
 pub mod catalog;
 mod compat;

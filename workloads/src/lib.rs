@@ -1,37 +1,36 @@
-//! What clients do, and which checkers judge it.
+//! Workloads: the operations that clients perform, and the checkers for those operations.
 //!
-//! A workload writes each client's whole script before the run starts: the same operations at the same times whatever
-//! the faults do, so that removing a fault or an operation changes nothing else.
+//! A workload generates each client's entire script before the run starts. The operations and their times do not depend
+//! on the faults, so removing a fault or an operation leaves the rest of the plan unchanged.
 //!
-//! What a workload is made of:
+//! A workload consists of these parts:
 //!
-//! | part | what it is |
+//! | Item | Purpose |
 //! |---|---|
-//! | [`Workload`], [`Shape`] | a workload as data, and the size of the run that it plans for |
-//! | [`op`] | an operation, and the script of a client |
-//! | [`load`] | how many clients ask how fast, and on which keys: another for each seed |
-//! | [`client`] | how an operation becomes a call to a node |
-//! | [`promise`] | the consistency that a history is held to |
-//! | [`outcome()`] | how the history records the end of a call |
+//! | [`Workload`], [`Shape`] | Describe a workload and the size of a run. |
+//! | [`op`] | Defines operations and client scripts. |
+//! | [`load`] | Varies the number of clients, the request rate and the keys by seed. |
+//! | [`client`] | Sends an operation to a node. |
+//! | [`promise`] | Defines the consistency model that a history is checked against. |
+//! | [`outcome()`] | Converts the result of a call to an outcome in the history. |
 //!
 //! The modules [`read_write`], [`objects`], [`mutex`] and [`queue`] build workloads for a client that you provide. The
 //! other workloads call the example systems. Select them by name, because their modules are internal.
 //!
-//! The workloads, by what their clients use:
-//!
-//! | part | what clients do |
+//! | Module | Operations |
 //! |---|---|
-//! | [`register`], [`retarget`], [`crowd`], [`read_write`] | read and write registers |
-//! | [`objects`] | use registers, sets, counters and lists over a client of any protocol |
-//! | [`mutex`], [`queue`] | use locks and queues over such a client |
-//! | [`claim`], [`siblings`], [`lifecycle`], [`aba`] | claim aliases, and delete them |
-//! | [`set`], [`set_rmw`], [`counter`] | add to sets and counters |
-//! | [`append`], [`swap`] | run transactions |
-//! | [`lock`], [`bids`], [`job`] | do what only one may do at a time |
-//! | [`ping`], [`words`], [`mail`], [`names`], [`presence`] | use counters of pings, word counts, mailboxes, global names, process groups |
-//! | [`children`] | give jobs to named processes, wherever they run |
+//! | [`register`], [`retarget`], [`crowd`], [`read_write`] | Read and write registers. |
+//! | [`objects`] | Use registers, sets, counters and lists through any client. |
+//! | [`mutex`], [`queue`] | Use locks and queues through any client. |
+//! | [`claim`], [`siblings`], [`lifecycle`], [`aba`] | Claim and delete aliases. |
+//! | [`set`], [`set_rmw`], [`counter`] | Add to sets and counters. |
+//! | [`append`], [`swap`] | Run transactions. |
+//! | [`lock`], [`bids`], [`job`] | Perform actions that require mutual exclusion. |
+//! | [`ping`], [`words`], [`mail`] | Count pings, count words and send messages. |
+//! | [`names`], [`presence`] | Register global names and join process groups. |
+//! | [`children`] | Send jobs to named processes. |
 //!
-//! **Architecture invariant:** operations come from the plan's dice, never from what the run shows.
+//! **Architecture invariant:** operations are generated from the plan's seed. They never depend on events in the run.
 
 #[doc(hidden)]
 pub mod aba;
@@ -114,7 +113,7 @@ pub struct Shape {
     pub rate: u32,
 }
 
-/// What the clients of a run do, and how that is judged.
+/// The operations that the clients of a run perform, and the checkers for those operations.
 ///
 /// # Examples
 ///

@@ -1,4 +1,4 @@
-//! Fuzzes detection, and whichever reader it picks.
+//! Fuzzes format detection and the parser that it selects.
 
 #![no_main]
 

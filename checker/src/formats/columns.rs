@@ -22,7 +22,7 @@ pub(super) enum Column {
     /// The operation's response or outcome.
     Result,
     Error,
-    /// The outcome as a boolean or a status code. See [`Ending`].
+    /// The outcome as a boolean or a status code. See [`OutcomeColumn`].
     Outcome(OutcomeColumn),
     /// The table or bucket that contains the key, in a file that has several.
     Store,

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | [`value`] | The arguments and results of operations |
 //! | [`compact`] | A columnar history that uses about a tenth of the memory |
+//! | `pairing` | Pairs each completion with its invocation |
 //! | [`lint`] | Checks that a history is well formed |
 //! | [`stats`] | Availability and latency statistics |
 //!
@@ -105,7 +106,7 @@ impl Event {
     }
 }
 
-/// The events of a run, in the order in which they were recorded, those of the nemesis among them.
+/// The events of a run in recorded order, including the nemesis events.
 ///
 /// # Examples
 ///

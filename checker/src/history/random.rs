@@ -1,5 +1,7 @@
-//! Small random histories of registers, for comparisons with brute force. `NETSPLIT_RANDOM_HISTORIES` says how many a
-//! test compares. The default is 20,000 in the release profile, which CI runs, and 2,000 in the dev profile.
+//! Generates small random register histories, for comparing the checkers with a brute-force search.
+//!
+//! `NETSPLIT_RANDOM_HISTORIES` sets the number of histories per test. The default is 20,000 in the release profile,
+//! which CI uses, and 2,000 in the dev profile.
 
 use std::fmt::Write;
 

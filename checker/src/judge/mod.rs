@@ -110,10 +110,12 @@ pub fn needs_real_time(model: &str) -> bool {
     matches!(kind, "list-append" | "rw-register") && required_level.is_some_and(Model::respects_real_time)
 }
 
-/// Judges `history` as one of `model`, which begins with `init` (see [`linearizable::by_name`]). `options` are those of
-/// the searches. Transactions are held to strict serializability, or to a level that is named behind a slash, as in
-/// `list-append/serializable`: then registers are assumed to keep only what that level implies of each key. Behind
-/// `independent-` stands what every key of a history of tuples `[key value]` is.
+/// Checks `history` against the model named `model`, whose initial state is `init` (see [`linearizable::by_name`]).
+/// `options` configures the searches.
+///
+/// Transactions are checked for strict serializability by default. To select another level, append it after a slash, as
+/// in `list-append/serializable`. Registers are then assumed to provide only the per-key guarantees that this level
+/// implies. With the prefix `independent-`, each value is a `[key value]` tuple, and each key is checked separately.
 ///
 /// # Examples
 ///

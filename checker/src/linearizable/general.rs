@@ -68,8 +68,8 @@ pub(crate) fn search_with_effort_limit<M: Model>(
 /// Returns the number of bytes that a search over `calls` calls needs before its first step, including the calls
 /// themselves.
 pub(crate) fn min_memory_bytes<M: Model>(calls: usize) -> usize {
-    // Each call needs four `u32` entries (`completed` or `pending`, `twin`, `next` and `prev`) and room on a stack that
-    // grows by doubling.
+    // Each call needs four `u32` entries (`completed` or `pending`, `prev_equal`, `next` and `prev`) and room on a
+    // stack that grows by doubling.
     let overhead_per_call = 4 * size_of::<u32>() + 3 * size_of::<Frame>();
     calls * (size_of::<Call<M::Op, M::Ret>>() + overhead_per_call)
 }

@@ -108,7 +108,8 @@ pub type Calls<M> = [Call<<M as Model>::Op, <M as Model>::Ret>];
 ///     }
 /// }
 ///
-/// let flipped = br#"[{:process 0, :type :invoke, :f :flip, :value nil} {:process 0, :type :ok, :f :flip, :value true}]"#;
+/// let flipped = br#"[{:process 0, :type :invoke, :f :flip, :value nil}
+///                    {:process 0, :type :ok, :f :flip, :value true}]"#;
 /// let history = formats::read(&flipped[..], None).expect("the input is a valid Jepsen history").history;
 /// assert!(Linearizable::new(Flips).check(&history).is_invalid());
 /// ```

@@ -146,7 +146,7 @@ impl<'a, 'h> CausalOrder<'a, 'h> {
         self.happens_before_in(&self.clocks, first, second)
     }
 
-    /// Like `holds`, but uses the given clocks.
+    /// Like `happens_before`, but uses the given clocks.
     pub(super) fn happens_before_in(&self, clocks: &VectorClocks, first: usize, second: usize) -> bool {
         let (process, seq) = self.process_seq[first];
         first != second && clocks.get(second)[process] >= seq

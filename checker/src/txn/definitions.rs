@@ -5,23 +5,28 @@
 //! of a version to its reader. An `rw` edge leads from the reader of a version to the writer of the next version. A
 //! transaction *misses* a write if it read an older version of that key.
 //!
-//! | Level | Forbids | Source |
-//! |---|---|---|
-//! | `read-uncommitted` | A cycle of `ww` edges | Adya 1999, PL-1 |
-//! | `read-committed` | A cycle of `ww` and `wr` edges, or a read of an aborted or intermediate version | Adya, PL-2 |
-//! | `monotonic-atomic-view` | Missing a write of a transaction that the reader has already read from | Bailis et al. 2014 |
-//! | `monotonic-view` | Missing a write on which a version that the reader already read or overwrote depends | Adya, PL-2L |
-//! | `monotonic-snapshot-read` | Reads that cannot be placed at successive points of one commit order | Adya, PL-MSR |
-//! | `cursor-stability` | Overwriting a version that is newer than the version the transaction read | Adya, PL-CS |
-//! | `consistent-view`, `forward-consistent-view` | A cycle with exactly one `rw` edge | Adya, PL-2+ and PL-FCV, without start times |
-//! | `parallel-snapshot-isolation` | A cycle with exactly one `rw` edge | Cerone, Bernardi & Gotsman 2015; Cerone & Gotsman 2018 |
-//! | `read-atomic` | Missing a write of any transaction that the reader reads from | Cerone et al.; Biswas & Enea 2019 |
-//! | `update-atomic` | Missing a write of any transaction that the reader reads from or overwrites | Cerone et al. |
-//! | `causal` | Missing a write that happened before, including by process order | Biswas & Enea; Cerone et al. |
-//! | `prefix` | A cycle in which each `rw` edge follows a `wr` edge | Cerone, Gotsman & Yang 2017 |
-//! | `snapshot-isolation` | A cycle without two adjacent `rw` edges | Cerone & Gotsman 2018 |
-//! | `update-serializable` | A cycle with at most one read-only transaction | Adya, PL-3U |
-//! | `repeatable-read`, `serializable` | Any cycle. The two differ only for predicates, which these histories lack. | Adya, PL-2.99 and PL-3 |
+//! The levels forbid the following anomalies:
+//!
+//! - `read-uncommitted`: a cycle of `ww` edges (Adya 1999, PL-1).
+//! - `read-committed`: a cycle of `ww` and `wr` edges, or a read of an aborted or intermediate version (Adya, PL-2).
+//! - `monotonic-atomic-view`: missing a write of a transaction that the reader has already read from (Bailis et al.
+//!   2014).
+//! - `monotonic-view`: missing a write on which a version that the reader already read or overwrote depends (Adya,
+//!   PL-2L).
+//! - `monotonic-snapshot-read`: reads that cannot be placed at successive points of one commit order (Adya, PL-MSR).
+//! - `cursor-stability`: overwriting a version that is newer than the version the transaction read (Adya, PL-CS).
+//! - `consistent-view`, `forward-consistent-view`: a cycle with exactly one `rw` edge (Adya, PL-2+ and PL-FCV, without
+//!   start times).
+//! - `parallel-snapshot-isolation`: a cycle with exactly one `rw` edge (Cerone, Bernardi & Gotsman 2015; Cerone &
+//!   Gotsman 2018).
+//! - `read-atomic`: missing a write of any transaction that the reader reads from (Cerone et al.; Biswas & Enea 2019).
+//! - `update-atomic`: missing a write of any transaction that the reader reads from or overwrites (Cerone et al.).
+//! - `causal`: missing a write that happened before, including by process order (Biswas & Enea; Cerone et al.).
+//! - `prefix`: a cycle in which each `rw` edge follows a `wr` edge (Cerone, Gotsman & Yang 2017).
+//! - `snapshot-isolation`: a cycle without two adjacent `rw` edges (Cerone & Gotsman 2018).
+//! - `update-serializable`: a cycle with at most one read-only transaction (Adya, PL-3U).
+//! - `repeatable-read`, `serializable`: any cycle. The two differ only for predicates, which these histories lack
+//!   (Adya, PL-2.99 and PL-3).
 //!
 //! The `strong-session-*` levels add process order to `ww`. The other `strong-*` levels and `strict-serializable` add
 //! real-time order. Every level above read committed also requires a transaction to read its own writes.

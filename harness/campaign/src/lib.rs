@@ -1,33 +1,36 @@
-//! Campaigns: many runs of many cells, on all cores of one machine or of several, and what they found.
+//! Campaigns: batches of runs that use all cores of one or more machines.
 //!
-//! | part | what it is |
+//! This crate is internal. It implements `netsplit campaign` and `netsplit merge`.
+//!
+//! | Module | Purpose |
 //! |---|---|
-//! | [`mod@file`] | what a person says of it, as a file or as flags |
-//! | [`cells`] | which systems, workloads and nemeses, as a person chooses them |
-//! | [`spec`] | a campaign with everything chosen |
-//! | [`mod@run`] | all of it, from the first run to the outcome |
-//! | [`shard`] | the part of it that one machine does |
-//! | [`tasks`] | its runs, by number |
-//! | `clock` | how long each of its parts may take |
-//! | [`canary`] | the bug that must be found |
-//! | [`pool`], [`worker`], [`serve`], [`protocol`] | the processes that do runs, from outside and inside |
-//! | [`record`], [`journal`] | what is kept of a run, and where |
-//! | [`findings`] | what was found, each once, and shrunk |
-//! | [`regressions`] | bugs that are kept, and looked for again |
-//! | [`accepted`] | findings that a project knows, and that fail nothing until a day |
-//! | [`tally`], [`outcome`] | what it came to, with its verdict |
-//! | [`folder`], `lock`, `earlier`, [`merge`] | its folder, for one at a time, those before it, and those of several shards joined |
-//! | [`since`], `commits` | what is new since an earlier campaign |
-//! | [`summary`], [`junit`], [`github`] | the forms for people and CI |
-//! | [`cell`] | a system, a workload and faults, and one run of them |
-//! | [`jobs`] | many runs, several at a time, in the order of their seeds |
-//! | [`counterexamples`], [`statistics`] | shrinking and statistics that `netsplit-compare` also uses |
+//! | [`mod@file`] | Reads the options from a campaign file or from flags. |
+//! | [`cell`], [`cells`] | Define and select cells. A cell combines a system, a workload and a nemesis. |
+//! | [`spec`] | Holds the full configuration, with all defaults applied. |
+//! | [`mod@run`] | Executes a campaign from the first run to the outcome. |
+//! | [`shard`], [`tasks`] | Number the runs and divide them among machines. |
+//! | `clock` | Divides the time budget among the phases. |
+//! | [`canary`] | Checks that the campaign finds a deliberate bug. |
+//! | [`pool`], [`worker`], [`serve`], [`protocol`] | Manage and implement the worker processes. |
+//! | `memory` | Measures the memory usage of a worker. |
+//! | [`jobs`] | Runs work items in parallel and delivers the results in order. |
+//! | [`record`], [`journal`] | Store the result of each run. |
+//! | [`findings`], `finish` | Deduplicate and shrink the failures, and write the output files. |
+//! | [`regressions`] | Replays the stored runs of earlier bugs. |
+//! | [`accepted`] | Lists the known issues, which do not fail a campaign until they expire. |
+//! | [`tally`], [`outcome`], `verdict` | Compute the totals, the verdict and the exit code. |
+//! | [`folder`], `lock`, `archives` | Manage and lock the output directory, and archive earlier campaigns. |
+//! | [`merge`] | Combines the results of several shards. |
+//! | [`since`], `commits` | Compare the findings with those of an earlier campaign. |
+//! | [`summary`], [`junit`], [`github`] | Render the results for readers and for CI. |
+//! | [`counterexamples`], [`statistics`] | Provide shrinking and statistics, also for `netsplit-compare`. |
 //!
 //! ```text
-//! campaign ─▶ runs, each with a number ─▶ runs.jsonl ─▶ findings, shrunk ─▶ results.json ─▶ the forms for people and CI
+//! campaign ─▶ runs ─▶ runs.jsonl ─▶ shrunk findings ─▶ results.json ─▶ summaries
 //! ```
 //!
-//! All after `runs.jsonl` is a function of it. So shards are merged by joining that file, and doing the rest once more.
+//! All later stages depend only on `runs.jsonl`. Merging shards therefore combines their `runs.jsonl` files and repeats
+//! the later stages.
 
 pub mod accepted;
 mod archives;

@@ -19,7 +19,7 @@ use super::spec::Spec;
 use crate::capsule;
 use crate::jobs::Jobs;
 
-/// A campaign, and where it is done.
+/// A campaign's configuration and output directory.
 ///
 /// ```no_run
 /// use netsplit_core::registry::Registry;
@@ -32,8 +32,9 @@ use crate::jobs::Jobs;
 ///     let registry = Registry::builtin();
 ///     serve::serve_if_worker(&registry);
 ///     let options = CampaignOptions { systems: vec!["raft".into()], ..CampaignOptions::default() };
-///     let (spec, _left_out) = Spec::of(options, Shard::default(), &registry)?;
-///     let campaign = Campaign { folder: folder::usual(&spec), spec, regressions: None, accepted: Vec::new(), resume: false };
+///     let (spec, _skipped) = Spec::from_options(options, Shard::default(), &registry)?;
+///     let folder = folder::default_dir(&spec);
+///     let campaign = Campaign { folder, spec, regressions: None, accepted: Vec::new(), resume: false };
 ///     let outcome = campaign.run(&Jobs::quiet(), &mut |_| ())?;
 ///     println!("{}: {} findings", outcome.verdict, outcome.findings.len());
 ///     Ok(())

@@ -12,12 +12,12 @@ use crate::plan::case::Case;
 use crate::rerun_command::Launcher;
 use crate::simulate::{self, Recording, SimulationError, UnfinishedRun};
 
-/// How many of several runs, which differ in their seeds alone, ended like this one.
+/// How often the same result occurred in runs that differ only in their seeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Frequency {
-    /// Runs that ended like this one; at least 1.
+    /// The number of runs with the same result, which is at least 1.
     pub alike: u64,
-    /// Runs in all.
+    /// The total number of runs.
     pub runs: u64,
 }
 

@@ -29,7 +29,8 @@ pub struct UnsupportedWorkloadError {
     instead: String,
 }
 
-/// What there is to run, by name: netsplit's own, a user's, or both. Clones share the tables.
+/// Looks up systems, workloads and nemeses by name. A registry can contain built-in entries, your own entries, or both.
+/// Clones share the same tables.
 ///
 /// ```
 /// # mod netsplit { pub use netsplit_core::registry; pub use netsplit_systems as systems; }
@@ -37,10 +38,10 @@ pub struct UnsupportedWorkloadError {
 /// use netsplit::systems::shortener::redis::REDIS;
 /// use netsplit::systems::system::System;
 ///
-/// const MINE: System = System { name: "mine", about: "a shortener of my own", ..REDIS };
+/// const MINE: System = System { name: "mine", about: "a custom shortener", ..REDIS };
 ///
-/// let registry = Registry::of(&[MINE]);
-/// assert_eq!(registry.system("mine").unwrap().about, "a shortener of my own");
+/// let registry = Registry::new(&[MINE]);
+/// assert_eq!(registry.system("mine").unwrap().about, "a custom shortener");
 /// assert!(registry.system("redis").is_err());
 /// ```
 #[derive(Clone)]
@@ -160,7 +161,8 @@ impl Registry {
         &self.0.systems
     }
 
-    /// Systems with a planted bug that `netsplit planted-bugs` looks for, and that a list shows apart.
+    /// Returns the buggy variants, which `netsplit planted-bugs` tests. They are listed separately from the other
+    /// systems.
     pub fn buggy_variants(&self) -> &[&'static System] {
         &self.0.buggy_variants
     }

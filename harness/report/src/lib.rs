@@ -8,13 +8,18 @@
 //! | [`document`], [`table`] | Represent report content independently of the output format. |
 //! | [`outline`] | Defines the order of chapters and sections. |
 //! | [`plan_command`] | Reconstructs the command that generates the run's plan. |
-//! | [`anomaly`], [`counterexample`], [`argument`], [`orders`], [`events`], [`mechanism`], [`model`], [`fixes`], [`frequency`], [`statistics`], [`run_setup`], [`glossary`] | Build the individual sections. |
+//! | [`anomaly`], [`counterexample`], [`argument`], [`orders`], [`events`] | Build the sections about the violation. |
+//! | [`mechanism`], [`model`], [`fixes`] | Build the sections about the cause, the model and possible fixes. |
+//! | [`frequency`], [`statistics`], [`run_setup`], [`glossary`] | Build the remaining sections. |
+//! | `node_states`, `program_cause` | Collect the nodes' states, and describe the cause for real programs. |
 //! | [`fault_analysis`] | Shows which faults the failure needs, based on additional runs. |
 //! | [`value_trace`] | Traces a missing value through the nodes. |
 //! | [`step_conditions`], [`unclaimed_faults`] | Select the failure mode that matches the run. |
-//! | [`axis`], [`timeline`], [`flights`], [`space_time`], [`log_marks`], [`rates`], [`latency`], [`availability`], [`clocks`], [`agreement`] | Draw the figures. |
+//! | [`axis`], [`timeline`], [`flights`], [`space_time`], [`log_marks`] | Draw operations and messages over time. |
+//! | [`rates`], [`latency`], [`availability`], [`clocks`], [`agreement`] | Draw the remaining figures. |
 //! | [`readers`] | Decodes the network messages of real programs. |
 //! | [`program_log`], [`log_relevance`] | Format and rank the log lines of real programs. |
+//! | `words`, `layout` | Format times and operations, and provide the HTML template. |
 //! | [`page`], [`markdown`], [`terminal`] | Render the three output formats. |
 //!
 //! Rendering is deterministic: the same run always produces the same bytes. All data from a history is untrusted and

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | [`runs`] | Finds the runs in a directory and summarizes them. |
 //! | [`index`], `course` | Render the index page and its course section. |
-//! | `known` | Caches run summaries between index updates. |
+//! | `cache` | Caches run summaries between index updates. |
 //! | [`filter`] | Filters and sorts runs. |
 //! | [`resolve`] | Resolves request paths within the served directory. |
 //! | `regenerate` | Regenerates missing reports. |

@@ -20,7 +20,7 @@ use super::limits;
 /// Checks a history file, and returns the verdict and the history's size.
 ///
 /// Returns `None` if the fast path does not apply. The caller must then read the file again with
-/// [`read`](super::check::read).
+/// [`read_history`](super::check::read_history).
 pub(super) fn try_check(
     path: &Path,
     model: &str,

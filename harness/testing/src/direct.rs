@@ -1,8 +1,8 @@
-//! Systems on turmoil's own sockets, with no change of their code.
+//! Tests code that uses turmoil's sockets directly, without changes to that code.
 //!
-//! **Hosts whose clients netsplit plays** are a [`System`](netsplit_runtime::system::System) like any other: `start`
-//! runs on a host of the simulation, where `turmoil::net` works. What is found is shrunk, and has a report and a
-//! capsule.
+//! **If netsplit provides the clients**, define an ordinary [`System`](netsplit_runtime::system::System). Its `start`
+//! function runs on a simulated host, where `turmoil::net` is available. netsplit shrinks each failure and writes a
+//! report and a capsule.
 //!
 //! ```
 //! use std::{cell::Cell, rc::Rc, sync::Arc, time::Duration};
@@ -12,7 +12,8 @@
 //! use tokio::io::{AsyncReadExt, AsyncWriteExt};
 //! use turmoil::net::{TcpListener, TcpStream};
 //!
-//! /// The host that was there before: it answers every number with the last one that is not 0, and sends n2 a copy some time later.
+//! /// An existing turmoil host. It responds to each number with the last nonzero number that it received.
+//! /// It also copies each nonzero number to `copy_to` asynchronously.
 //! async fn serve(copy_to: Option<&'static str>) -> Result<(), NodeError> {
 //!     let listener = TcpListener::bind(("0.0.0.0", 9000)).await?;
 //!     let last = Rc::new(Cell::new(0));
@@ -23,7 +24,7 @@
 //!             while let Ok(number) = stream.read_i64().await {
 //!                 if number != 0 {
 //!                     last.set(number);
-//!                     copy_to.map(|replica| tokio::task::spawn_local(ask(replica, number)));
+//!                     copy_to.map(|replica| tokio::task::spawn_local(call(replica, number)));
 //!                 }
 //!                 if stream.write_i64(last.get()).await.is_err() {
 //!                     break;
@@ -33,22 +34,22 @@
 //!     }
 //! }
 //!
-//! async fn ask(host: &str, number: i64) -> std::io::Result<i64> {
+//! async fn call(host: &str, number: i64) -> std::io::Result<i64> {
 //!     let mut stream = TcpStream::connect((host, 9000)).await?;
 //!     stream.write_i64(number).await?;
 //!     stream.read_i64().await
 //! }
 //!
-//! /// How netsplit asks it: writes go to the primary, and reads to the replica.
-//! struct Asker;
+//! /// A client that sends writes to the primary and reads to the replica.
+//! struct StoreClient;
 //!
-//! impl Client for Asker {
+//! impl Client for StoreClient {
 //!     fn invoke<'a>(&'a mut self, _node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
 //!         Box::pin(async move {
 //!             let host = if op.f == "write" { "n1" } else { "n2" };
-//!             let answer = ask(host, op.number(0).unwrap_or_default()).await;
-//!             let number = answer.map_err(|error| CallError::Lost(error.to_string()))?;
-//!             Ok(shown(Some(number).filter(|number| *number != 0)))
+//!             let response = call(host, op.number(0).unwrap_or_default()).await;
+//!             let number = response.map_err(|error| CallError::Lost(error.to_string()))?;
+//!             Ok(to_history_value(Some(number).filter(|number| *number != 0)))
 //!         })
 //!     }
 //! }
@@ -58,21 +59,21 @@
 //!     claims: &[Claim { level: Level::Linearizable, under: &["none", "partition", "crash"], weakened: false }],
 //!     ..System::new("store", |node| Box::pin(serve((&*node.id == "n1").then_some("n2"))))
 //! };
-//! const WORKLOAD: Workload = read_write(|_, _| Box::new(Asker));
+//! const WORKLOAD: Workload = read_write(|_, _| Box::new(StoreClient));
 //!
 //! let exploration = netsplit::test(&STORE).workload(&WORKLOAD).nodes(2).nemesis("partition");
-//! let explored = exploration.time_limit(Duration::from_secs(5)).out(std::env::temp_dir().join("on-turmoil")).explore();
-//! let found = explored.found.expect("a replica lags behind its primary");
-//! assert!(found.folder.join("report.html").is_file() && found.folder.join("capsule.json").is_file());
+//! let out_dir = std::env::temp_dir().join("on-turmoil");
+//! let result = exploration.time_limit(Duration::from_secs(5)).out(out_dir).explore();
+//! let failure = result.found.expect("a replica lags behind its primary");
+//! assert!(failure.folder.join("report.html").is_file() && failure.folder.join("capsule.json").is_file());
 //! ```
 //!
-//! **A simulation with clients of its own** is driven by [`drive`]: netsplit draws the faults and does them between the
-//! steps, and writes the history that checkers judge. It ends there, since only the plan of a run can be shrunk or
-//! stored.
+//! **If the simulation has its own clients**, call [`drive`]. netsplit generates the faults, injects them between
+//! simulation steps, and records a history for the checkers. Such a run has no plan, so it cannot be shrunk or saved.
 //!
-//! What netsplit can do to either is what turmoil itself can: cut links, in every way, and crash hosts. Everything else
-//! (pauses, clocks, disks, the fate of single messages) acts on what a [`netsplit_runtime::node::Node`] is given. Nor
-//! is the network recorded: a run is a function of its seed as far as the system's own code lets it be.
+//! Both approaches support only turmoil's own faults, which are partitions and crashes. Pauses, clock skew, disk faults
+//! and message faults require the clock, disk and network of a [`netsplit_runtime::node::Node`]. Network traffic is not
+//! recorded. A run is deterministic only if the system's own code is deterministic.
 
 #[doc(hidden)]
 pub use crate::compat::in_direct::*;

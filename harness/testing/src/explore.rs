@@ -45,11 +45,11 @@ use netsplit_core::untrusted::escape_for_terminal;
 /// use netsplit::systems::shortener::redis::weakened::STALE_CACHE;
 ///
 /// let exploration = netsplit::test(&STALE_CACHE).nemesis("none").time_limit(Duration::from_secs(3)).seeds(0..5);
-/// let explored = exploration.out(std::env::temp_dir().join("netsplit-explored")).explore();
-/// let found = explored.found.expect("a cache that is never invalidated returns stale values");
-/// assert_eq!(found.signature.to_string(), "redis-stale-cache/linearizable/stale-read");
-/// assert!(found.to_string().contains("NETSPLIT_SEED=0 cargo test"));
-/// assert!(found.folder.join("capsule.json").is_file());
+/// let result = exploration.out(std::env::temp_dir().join("netsplit-explored")).explore();
+/// let failure = result.found.expect("a cache that is never invalidated returns stale values");
+/// assert_eq!(failure.signature.to_string(), "redis-stale-cache/linearizable/stale-read");
+/// assert!(failure.to_string().contains("NETSPLIT_SEED=0 cargo test"));
+/// assert!(failure.folder.join("capsule.json").is_file());
 /// ```
 pub fn test(system: &'static System) -> Exploration {
     let registry = Registry::new(std::slice::from_ref(system));

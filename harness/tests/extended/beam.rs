@@ -120,7 +120,7 @@ impl Scenario {
         self.run_outcomes(&Registry::builtin(), system, workload)
     }
 
-    /// Runs the scenario and returns the outcome of each operation as formatted by `word`, separated by spaces.
+    /// Runs the scenario and returns the outcomes, formatted by `format_outcome` and separated by spaces.
     fn run_outcomes(&self, registry: &Registry, system: &str, workload: &str) -> String {
         let recording = simulate::run(&self.build_case(registry, system, workload)).expect("the engine is available");
         recording

@@ -1,4 +1,4 @@
-//! Clusters of real programs, as a person runs them. A test fails if a program is missing or cannot be traced.
+//! End-to-end tests for clusters of real programs. A test fails if a program is missing or cannot be traced.
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 

@@ -1,4 +1,4 @@
-//! A small cluster in a simulation, for the unit tests of this crate and of the example systems.
+//! A small simulated cluster for the unit tests of this crate and of the example systems.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -3,13 +3,15 @@
 //!
 //! The design follows the way that Elixir's Swarm library manages processes started with `Swarm.register_name/5`:
 //!
-//! | Rule | Origin |
-//! |---|---|
-//! | Consistent hashing over the reachable nodes assigns each child to a node. | Swarm's tracker and its ring; Horde also has a ring |
-//! | Every node knows where each child runs and forwards client requests. | Swarm's registry; `Horde.Registry` |
-//! | When a child is reassigned, the new node receives its state and the old instance then stops. | Swarm: `:begin_handoff`, `:end_handoff`, `:die` |
-//! | When a healed partition leaves two instances, one hands off its state and the other merges it. | Swarm: `:resolve_conflict` |
-//! | A newly started node waits for its peers before it starts a child that appears to run nowhere. | Swarm: `sync_nodes_timeout` |
+//! - Consistent hashing over the reachable nodes assigns each child to a node (Swarm's tracker and its ring; Horde also
+//!   has a ring).
+//! - Every node knows where each child runs and forwards client requests (Swarm's registry; `Horde.Registry`).
+//! - When a child is reassigned, the new node receives its state and the old instance then stops (Swarm:
+//!   `:begin_handoff`, `:end_handoff`, `:die`).
+//! - When a healed partition leaves two instances, one hands off its state and the other merges it (Swarm:
+//!   `:resolve_conflict`).
+//! - A newly started node waits for its peers before it starts a child that appears to run nowhere (Swarm:
+//!   `sync_nodes_timeout`).
 //!
 //! Swarm restarts a failed node's children without their state. Horde's guide on state handoff recommends saving the
 //! state where other nodes can find it, such as in a CRDT. A child's state here is therefore a grow-only set (Shapiro

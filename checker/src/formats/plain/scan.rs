@@ -317,7 +317,7 @@ impl<'t, 's> Scanner<'t, 's> {
         Some(())
     }
 
-    /// Parses a list of integers and adds them to `shown`.
+    /// Parses a list of integers and adds them to `read_elements`.
     fn parse_int_list_into(&mut self, read_elements: &mut Vec<i64>) -> Option<()> {
         self.consume("[")?;
         self.skip_whitespace();

@@ -7,7 +7,7 @@
 //! | [`lesson`] | Defines the structure of a lesson. |
 //! | [`cache`], [`failover`], [`quorum`], [`merge`], [`raft`], [`commit`] | Contain the six lessons. |
 //! | [`take`] | Executes a lesson's runs and attaches notes and quiz questions to their events. |
-//! | [`playback`], [`nodes`], [`clients`], [`messages`] | Turn a recording into a timeline of host states and messages. |
+//! | [`playback`], [`nodes`], [`clients`], [`messages`] | Turn a recording into a timeline of states and messages. |
 //! | [`events`] | Describes each event in a sentence. |
 //! | [`stage`] | Draws the diagram for a point in time. |
 //! | [`page`] | Renders the HTML page, which `player.js` animates. |

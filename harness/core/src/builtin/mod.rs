@@ -1,4 +1,4 @@
-//! The tables of what netsplit brings: a new workload or nemesis is one file, and one line here or beside this.
+//! The tables of built-in workloads and nemeses. Add a workload to this file, and add a nemesis to `nemeses.rs`.
 
 mod nemeses;
 

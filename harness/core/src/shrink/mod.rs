@@ -10,7 +10,7 @@
 //! | `delayed` | Tries a write that a fault delayed at different times before the fault. |
 //! | `together` | Merges overlapping faults into a single fault. |
 //! | `ddmin` | Removes items by delta debugging (Zeller & Hildebrandt, IEEE TSE 2002). |
-//! | `passes` | Pins start times, truncates the run, and removes fault families, faults, operations, final reads and clients. |
+//! | `passes` | Pins start times, truncates the run, and removes families, faults, operations, reads and clients. |
 //! | `nodes` | Removes nodes, removes targets from faults, and permutes nodes. |
 //! | `experiments` | Reruns the smallest plan with each fault removed or weakened. |
 //! | `times` | Closes idle gaps and rounds times. |

@@ -9,6 +9,7 @@
 //! | `supervisor` | Restarts processes that exit on their own |
 //! | `leader` | Tracks the leader among real programs |
 //! | `timeouts` | Infers a server's timeouts from a fault-free run |
+//! | `oversized` | Limits the total size of oversized results from real programs |
 //! | `panics` | Catches panics in node code and reports them as findings |
 //! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
 //! | [`processes`] | Nodes that are real Linux programs |

@@ -24,9 +24,9 @@ use super::{ClientVersion, ClusterView};
 /// # } }
 /// use netsplit::prelude::*;
 ///
-/// const WORKLOAD: Workload = read_write(|net, deadline| {
-///     by_requests(net, deadline, r#"read = { get = "/kv/{key}" }
-///                                   write = { put = "/kv/{key}", body = "{value}" }"#)
+/// const WORKLOAD: Workload = read_write(|net, timeout| {
+///     by_requests(net, timeout, r#"read = { get = "/kv/{key}" }
+///                                  write = { put = "/kv/{key}", body = "{value}" }"#)
 /// });
 /// assert_eq!(WORKLOAD.name, "read-write");
 /// ```

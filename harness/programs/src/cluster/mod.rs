@@ -16,9 +16,9 @@
 //! | `validation` | Finds semantic errors in a parsed config. |
 //! | `request_checks` | Validates requests. |
 //! | `limits` | Enforces the limits on numbers and sizes. |
-//! | `outcome`, `selector`, `values`, `membership` | Determine the outcome and the value of a response, for all protocols. |
+//! | `outcome`, `selector`, `values`, `membership` | Determine the outcome and the value of any response. |
 //! | [`workloads`] | Defines the client operations and the requests that implement them. |
-//! | `client`, `ask`, [`route`] | Translate operations into requests and choose the nodes that receive them. |
+//! | `client`, `requester`, [`route`] | Translate operations into requests and choose the nodes that receive them. |
 //! | `connections`, `protocol` | Implement the HTTP, Redis, PostgreSQL and MySQL clients. |
 //! | [`lines`] | Defines the JSON Lines protocol for client programs. |
 //! | `leader` | Queries a node for the current leader. |

@@ -1,27 +1,24 @@
-//! Nodes that speak Maelstrom's protocol: any program that reads and writes lines of JSON on its standard input and
-//! output.
+//! Support for Maelstrom nodes, which are programs that exchange JSON lines on standard input and output.
 //!
-//! The protocol is that of `jepsen-io/maelstrom` (`doc/protocol.md`, `doc/workloads.md`, `doc/services.md`). A line of
-//! a node becomes
-//! a message between hosts of the simulated network, where every nemesis meets it.
+//! The protocol is defined by `jepsen-io/maelstrom` (`doc/protocol.md`, `doc/workloads.md` and `doc/services.md`). Each
+//! line that a node prints becomes a message on the simulated network, where it is subject to faults.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | [`options`] | what is run, as the plan holds it |
-//! | `message` | a line, and what is wrong with one |
-//! | `program` | whether a program can be run at all |
-//! | `address` | which host and port a name stands for |
-//! | `session` | a node's program and the network: it starts with `init`, then its lines travel |
-//! | `services` | `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso`, which nodes may ask |
-//! | `workloads` | what clients do, and what judges it |
-//! | `transactions`, `kafka` | the workloads that take more |
-//! | `checkers` | what judges the histories |
-//! | `client` | asks a node, and concludes from its answer |
-//! | `errors` | error codes, and the outcome that each one implies |
-//! | `validation` | whether an answer fits its request |
-//! | `delivery_trace` | who never heard of what is missing |
-//! | `command_line` | the command that draws a run again |
-//! | `nemesis` | cuts as Maelstrom makes them |
+//! | [`options`] | Defines the options that a plan stores. |
+//! | `message` | Parses and validates a line. |
+//! | `program` | Checks that a program can be run. |
+//! | `address` | Maps a name to a host and a port. |
+//! | `session` | Sends `init` to a node's program, and then connects the program to the network. |
+//! | `services` | Implements the `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso` services. |
+//! | `workloads`, `transactions`, `kafka` | Define the workloads. |
+//! | `checkers` | Checks the histories. |
+//! | `client` | Sends a request to a node and determines the outcome from the response. |
+//! | `errors` | Maps error codes to outcomes. |
+//! | `validation` | Checks that a response matches its request. |
+//! | `delivery_trace` | Traces the messages that carried a lost element. |
+//! | `command_line` | Builds the command that regenerates a run. |
+//! | `nemesis` | Generates Maelstrom-style partitions. |
 
 mod address;
 pub(crate) mod checkers;

@@ -124,7 +124,7 @@ mod tests {
 
     use super::*;
 
-    /// So many cells and seeds, and a canary of seven runs.
+    /// Uses the given numbers of cells and seeds, and a canary of seven runs.
     fn spec(cells: usize, seeds: u64) -> Spec {
         let cell =
             |number| Cell { system: "redis".into(), workload: "register".into(), nemesis: format!("nemesis-{number}") };

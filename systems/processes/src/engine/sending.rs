@@ -48,14 +48,14 @@ impl Sockets {
 }
 
 impl Engine {
-    /// Enables flow control for a connection. The caller must then report forwarded bytes with [`Engine::passed_on`],
-    /// and the program blocks once 4 MiB are in flight. By default, only connections between two programs have flow
-    /// control.
+    /// Enables flow control for a connection. The caller must then report forwarded bytes with
+    /// [`Engine::acknowledge_sent`], and the program blocks once 4 MiB are in flight. By default, only connections
+    /// between two programs have flow control.
     pub fn enable_flow_control(&mut self, end: End) {
         self.sockets.ends.entry(end).and_modify(|connection| connection.paced = true);
     }
 
-    /// Reports that `bytes` bytes sent by a program have been forwarded. See [`Engine::pace`].
+    /// Reports that `bytes` bytes sent by a program have been forwarded. See [`Engine::enable_flow_control`].
     pub fn acknowledge_sent(&mut self, end: End, bytes: usize) {
         self.sockets.acknowledge_bytes(end, bytes);
     }

@@ -15,13 +15,15 @@
 //! const STORE: System = System {
 //!     offers: &[REGISTERS],
 //!     claims: &[Claim { level: Level::Linearizable, under: &["none", "partition"], weakened: false }],
-//!     ..System::new("store", |node| Box::pin(within(node.clone(), async move { Ok(crate::serve(config(&node)).await?) })))
+//!     ..System::new("store", |node| {
+//!         Box::pin(within(node.clone(), async move { Ok(crate::serve(config(&node)).await?) }))
+//!     })
 //! };
 //! ```
 //!
 //! | Module | Replaced items |
 //! |---|---|
-//! | [`tokio`] | `spawn`, `task::JoinSet`, `net::TcpListener`, `net::TcpStream`, and reading, overwriting and appending to files with `fs` |
+//! | [`tokio`] | `spawn`, `task::JoinSet`, `net::{TcpListener, TcpStream}`, and reads, overwrites and appends in `fs` |
 //! | [`axum`] | `serve`, for a `Router` |
 //! | [`reqwest`] | The whole crate. Only plain HTTP requests are supported, including JSON bodies. |
 //!

@@ -14,7 +14,8 @@ use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::node::HTTP_PORT;
 
-/// Sends requests to the hosts that their URIs name, on connections that it keeps; clones share them.
+/// An HTTP client that sends each request to the host in its URI. The client reuses connections, and clones share those
+/// connections.
 ///
 /// ```no_run
 /// # async fn example(node: netsplit_runtime::node::Node) -> Result<(), netsplit_runtime::net::call::CallError> {
@@ -22,7 +23,8 @@ use crate::node::HTTP_PORT;
 /// use netsplit_runtime::net::http_client::HttpClient;
 ///
 /// let http = HttpClient::new(node.net.clone(), Duration::from_millis(300));
-/// let answer = http.execute(hyper::Request::get("http://n2/kv/a").body("").expect("it is well formed")).await?;
+/// let request = hyper::Request::get("http://n2/kv/a").body("").expect("the request is valid");
+/// let response = http.execute(request).await?;
 /// # Ok(()) }
 /// ```
 #[derive(Clone, Debug)]

@@ -19,8 +19,8 @@ use crate::net::frame::{DecodeResult, decode_first, encode};
 use crate::net::{Net, Stream};
 use crate::node::{NodeError, spawn};
 
-/// Serves requests of type `Q` on `port` until the host is stopped. A connection's requests are answered in order,
-/// those of different connections side by side.
+/// Serves requests of type `Q` on `port` until the host is stopped. Requests on one connection are handled in order,
+/// and different connections are handled concurrently.
 ///
 /// ```
 /// use netsplit_runtime::node::{Node, NodeFuture};

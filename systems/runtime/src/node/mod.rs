@@ -47,12 +47,12 @@ pub const REDIS_PORT: u16 = 6379;
 /// The name of the Redis host.
 pub const REDIS: &str = "redis";
 
-/// A node of the cluster: its name, its peers, its random numbers, its disk, its clock and its network.
+/// A node's name, peers, random number generator, disk, clock and network.
 ///
-/// A node takes everything that could differ between two runs from here, so that a run is a function of its seed.
-/// Neither the machine's clock, its files and its random numbers belong into its code, nor what has an order by chance:
-/// a `HashMap`, threads, a `tokio::select!` that is not `biased`, and a `tokio::sync::watch` on which several tasks
-/// wait. `netsplit check-determinism` finds the message at which two runs of one plan differ.
+/// To keep runs deterministic, node code must use this struct instead of the machine's clock, files and random numbers.
+/// It must also avoid anything with a nondeterministic order: `HashMap`, threads, `tokio::select!` without `biased`,
+/// and a `tokio::sync::watch` channel with several waiting tasks. `netsplit check-determinism` finds the first message
+/// that differs between two runs of the same plan.
 ///
 /// # Examples
 ///

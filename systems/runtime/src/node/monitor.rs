@@ -7,9 +7,9 @@
 //!
 //! | Module | Invariants |
 //! |---|---|
-//! | This module | One leader per term, one vote per node and term, one entry per index, and unique incarnation numbers |
+//! | This module | One leader per term, one vote per node and term, one entry per index, unique incarnations |
 //! | `replicated_log` | Committed entries are never removed, and every later leader has them |
-//! | `promises` | Nodes agree on shared decisions, and acknowledged state survives a restart |
+//! | `guarantees` | Nodes agree on shared decisions, and acknowledged state survives a restart |
 //! | [`states`] | None. It records each node's role and data, for stepping through a run. |
 
 mod guarantees;

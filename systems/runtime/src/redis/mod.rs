@@ -1,25 +1,26 @@
-//! The embedded Redis: a single-threaded server as a pure state machine that answers as Redis 7.0 does.
+//! An embedded Redis server. The server is a single-threaded, pure state machine that responds like Redis 7.0.
 //!
-//! | part | what it is |
+//! | Module | Purpose |
 //! |---|---|
-//! | `request` | a command as it comes off the wire (RESP2) |
-//! | `reply` | what goes back, and the refusals |
-//! | `keyspace` | the data, and the versions that `WATCH` compares |
-//! | `commands` | one file a kind of value, and the table of all commands |
-//! | `connection` | the commands about the connection: transactions, watching, greetings |
-//! | `session` | what one connection has queued and watches |
-//! | `engine` | executes one command of one session |
-//! | `display` | what keys hold, in words |
-//! | `embedded` | all of it on a host, with its log on the host's disk |
-//! | [`aof`] | the append-only log: what to append, and how it is loaded again |
+//! | `request`, `reply` | Parse commands, and encode replies and errors (RESP2). |
+//! | `keyspace` | Stores the data and the versions that `WATCH` compares. |
+//! | `commands` | Implements the data commands, with one file per data type. |
+//! | `glob` | Matches the patterns of `KEYS`. |
+//! | `connection` | Implements the commands for transactions, watching and handshakes. |
+//! | `session` | Tracks a connection's queued commands and watched keys. |
+//! | `engine` | Executes one command for one session. |
+//! | `display` | Formats stored values as text. |
+//! | `embedded` | Combines the engine with a log on the host's disk. |
+//! | `host` | Accepts connections from the simulated network. |
+//! | [`aof`] | Writes and loads the append-only file. |
 //!
-//! Nothing in here reads a socket, a disk, a clock or a die. The host owns those: it reads bytes,
-//! takes requests out of them, executes each, appends [`CommandOutput::log`] to its log file, syncs that
-//! file if its policy says so, and only then writes [`CommandOutput::reply`].
+//! The engine uses no sockets, disks, clocks or random numbers. The host parses requests, executes each request and
+//! appends [`CommandOutput::log`] to its log file. It then syncs the file if its policy requires that, and finally
+//! sends [`CommandOutput::reply`].
 //!
-//! Out of scope, and refused rather than guessed: expiry (`EX`, `PX`, `TTL`: it would need a clock),
-//! random members, scripts, blocking commands, publish/subscribe, RESP3. The order of the members
-//! of a hash, a set or `KEYS` is by bytes here and arbitrary in Redis; clients may rely on neither.
+//! The server rejects unsupported features: expiry (`EX`, `PX` and `TTL`, which need a clock), random members, scripts,
+//! blocking commands, publish/subscribe and RESP3. Hashes, sets and `KEYS` are returned in byte order. Redis uses an
+//! arbitrary order, so clients must not rely on it.
 //!
 //! ```
 //! use bytes::{Bytes, BytesMut};
@@ -32,13 +33,13 @@
 //! let mut received = BytesMut::from("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$3\r\nurl\r\n*2\r\n$3\r\nGET\r\n$1\r\na\r\n");
 //! let mut sent = BytesMut::new();
 //! while let Some(request) = take_request(&mut received)? {
-//!     let answer = engine.execute(&mut session, &request);
-//!     disk.extend_from_slice(&answer.log);
-//!     answer.reply.encode(&mut sent);
+//!     let output = engine.execute(&mut session, &request);
+//!     disk.extend_from_slice(&output.log);
+//!     output.reply.encode(&mut sent);
 //! }
 //! assert_eq!(sent, "+OK\r\n$3\r\nurl\r\n");
 //!
-//! // A power loss tore three bytes off a later write: what was whole comes back.
+//! // A power loss leaves only three bytes of a later write. Replay recovers the complete commands.
 //! disk.extend_from_slice(b"*3\r");
 //! let replayed = aof::replay(&disk)?;
 //! assert_eq!(replayed.engine, engine);

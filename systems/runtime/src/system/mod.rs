@@ -1,5 +1,5 @@
 //! Describes a system as data: its name, supported operations, dependencies, guarantees and startup function. The
-//! [`story`] module explains how a system fails.
+//! [`description`] module explains how a system fails.
 
 pub mod description;
 

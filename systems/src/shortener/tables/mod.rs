@@ -14,7 +14,8 @@
 //! | `transaction` | The coordinator role and dirty operations | `mnesia_tm` |
 //! | `participant` | Handles requests from other nodes | `mnesia_tm` |
 //! | `locker` | Two-phase locking with wait-die | `mnesia_locker` |
-//! | `replica`, `log` | The replica in memory and on disk, and the set of active replicas | `disc_copies`, `LATEST.LOG`, `mnesia_recover` |
+//! | `replica` | The local replica and the set of active replicas | `disc_copies`, `mnesia_recover` |
+//! | `log` | The replica's log on disk | `LATEST.LOG` |
 //! | `monitor` | Detects failures and partitions | `mnesia_monitor` |
 //! | `loader` | Finds the newest replica at startup | `mnesia_controller`, `mnesia_loader` |
 //! | `operator` | Resolves a split brain | `mnesia:set_master_nodes/1` |

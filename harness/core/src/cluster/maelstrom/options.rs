@@ -162,7 +162,7 @@ impl Maelstrom {
         }
     }
 
-    /// The program of `command`, on so many nodes. Panics if there is no word in the command.
+    /// Returns a config that runs `command` on `nodes` nodes. Panics if `command` is empty.
     pub fn cluster(self, command: &[String], nodes: usize) -> ProgramCluster {
         let quiet = humantime::format_duration(self.workload.quiet_period()).to_string();
         let command: Vec<Template<NodeContext>> = command.iter().map(|word| Template::literal(word)).collect();

@@ -1,5 +1,4 @@
-//! Claims about nodes that speak the protocol: `node.py` and `node.rs` are a right one and a wrong one for each
-//! workload.
+//! Tests for Maelstrom nodes. `node.py` and `node.rs` implement a correct and a buggy node for each workload.
 
 mod beginners;
 mod equal;

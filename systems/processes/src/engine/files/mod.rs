@@ -5,7 +5,7 @@
 //! | Opening files and FIFOs | `open`, `fifos` |
 //! | Changing lengths, timestamps and permissions | `changes` |
 //! | In-kernel copies | `copies` |
-//! | `stat` results | `about`, `inodes` |
+//! | `stat` results | `stat`, `inodes` |
 //! | Directory listings | `listing` |
 //! | Symbolic link targets | `links` |
 //! | Patched libraries | `libraries` |
