@@ -85,9 +85,9 @@ impl TestCase {
         .expect(WRITE_CANNOT_FAIL);
         match &self.status {
             TestStatus::Passed => {}
-            TestStatus::Skipped(reason) => write_element(text, "skipped", reason, reason),
-            TestStatus::Failure(message, body) => write_element(text, "failure", message, body),
-            TestStatus::Error(message, body) => write_element(text, "error", message, body),
+            TestStatus::Skipped(reason) => write_element(text, "skipped", reason, None),
+            TestStatus::Failure(message, body) => write_element(text, "failure", message, Some(body)),
+            TestStatus::Error(message, body) => write_element(text, "error", message, Some(body)),
         }
         writeln!(text, "<system-out>{}</system-out>\n    </testcase>", escape_xml(&self.output))
             .expect(WRITE_CANNOT_FAIL);
@@ -96,8 +96,8 @@ impl TestCase {
 
 /// Writes a status element. GitLab displays an element's text but not its `message` attribute, so the text repeats the
 /// message.
-fn write_element(text: &mut String, name: &str, message: &str, body: &str) {
-    let full_text = if body.starts_with(message) { body.to_owned() } else { format!("{message}\n{body}") };
+fn write_element(text: &mut String, name: &str, message: &str, body: Option<&str>) {
+    let full_text = body.map_or_else(|| message.to_owned(), |body| format!("{message}\n{body}"));
     write!(text, "<{name} message=\"{}\">{}</{name}>\n      ", escape_xml(message), escape_xml(&full_text))
         .expect(WRITE_CANNOT_FAIL);
 }
@@ -139,10 +139,9 @@ fn scenario_case(outcome: &Outcome, cell: &CellOutcome) -> TestCase {
     let runs = &cell.runs;
     let unfinished_group = outcome.unfinished.iter().find(|entry| entry.first.cell == cell.cell);
     let status = if let Some(first) = new_findings.first() {
-        TestStatus::Failure(
-            first.title(),
-            new_findings.iter().map(|finding| describe(finding)).collect::<Vec<_>>().join("\n"),
-        )
+        let mut lines = vec![describe(first)];
+        lines.extend(new_findings[1..].iter().flat_map(|finding| [finding.title(), describe(finding)]));
+        TestStatus::Failure(first.title(), lines.join("\n"))
     } else if let (Some([first, ..]), true) = (known_issues.as_deref(), runs.failed_runs() > 0) {
         TestStatus::Skipped(first.describe())
     } else if runs.failed_runs() > 0 {
@@ -179,10 +178,9 @@ fn scenario_case(outcome: &Outcome, cell: &CellOutcome) -> TestCase {
     }
 }
 
-/// Describes a finding and how to reproduce it.
+/// Describes a finding and how to reproduce it. The caller adds the title.
 fn describe(finding: &Finding) -> String {
-    let mut lines =
-        vec![finding.title(), format!("{}, first with seed {}", summary::frequency(finding), finding.first.seed)];
+    let mut lines = vec![format!("{}, first with seed {}", summary::frequency(finding), finding.first.seed)];
     if let Some(shrunk) = &finding.shrunk {
         lines.push(shrunk.summary.clone());
         lines.extend(shrunk.steps.iter().map(|step| format!("- {step}")));

@@ -54,26 +54,41 @@ pub fn systems_table(outcome: &Outcome) -> Table {
     table
 }
 
+/// The label and the text of a summary line.
+type Entry = (&'static str, String);
+
+/// Formats entries for the terminal, with their texts aligned.
+fn aligned_lines(entries: &[Entry]) -> Vec<String> {
+    entries.iter().map(|(label, text)| format!("{label:<8} {text}")).collect()
+}
+
 /// Returns the lines that summarize the whole campaign.
 pub fn summary_lines(outcome: &Outcome) -> Vec<String> {
+    aligned_lines(&summary_entries(outcome))
+}
+
+fn summary_entries(outcome: &Outcome) -> Vec<Entry> {
     let runs = &outcome.runs;
     let canary = Canary { runs: outcome.canary.runs, shown: outcome.canary.shown };
     let count_with_status = |count_with_status: RegressionStatus| {
         outcome.regressions.iter().filter(|regression| regression.kept == count_with_status).count()
     };
     let mut lines = vec![
-        format!("result   {}", runs.describe()),
-        format!("canary   {canary}"),
-        format!(
-            "repeated {} in a second process to check determinism; {} differed",
-            count(outcome.again.runs, "run"),
-            outcome.again.differing
+        ("result", runs.describe()),
+        ("canary", canary.to_string()),
+        (
+            "repeated",
+            format!(
+                "{} in a second process to check determinism; {} differed",
+                count(outcome.again.runs, "run"),
+                outcome.again.differing
+            ),
         ),
     ];
     if !outcome.regressions.is_empty() {
         let total = count(outcome.regressions.len(), "regression test");
         let (broken, stale) = (count_with_status(RegressionStatus::Broken), count_with_status(RegressionStatus::Stale));
-        let mut line = format!("replayed {total}: {broken} failed, {stale} could not run");
+        let mut line = format!("{total}: {broken} failed, {stale} could not run");
         for (status, label) in [
             (RegressionStatus::Unreached, "inconclusive"),
             (RegressionStatus::Differs, "passed with a changed trace"),
@@ -83,15 +98,18 @@ pub fn summary_lines(outcome: &Outcome) -> Vec<String> {
                 write!(line, ", {} {label}", count_with_status(status)).expect(WRITE_CANNOT_FAIL);
             }
         }
-        lines.push(line);
+        lines.push(("replayed", line));
     }
-    lines.push(format!(
-        "total    {} operations, {} messages, {} faults ({} took effect), {} of simulated time",
-        runs.operations,
-        runs.messages,
-        runs.faults,
-        runs.effective,
-        humantime::format_duration(Duration::from_secs(runs.simulated_ms / 1000)),
+    lines.push((
+        "total",
+        format!(
+            "{} operations, {} messages, {} faults ({} took effect), {} of simulated time",
+            runs.operations,
+            runs.messages,
+            runs.faults,
+            runs.effective,
+            humantime::format_duration(Duration::from_secs(runs.simulated_ms / 1000)),
+        ),
     ));
     lines
 }
@@ -99,15 +117,19 @@ pub fn summary_lines(outcome: &Outcome) -> Vec<String> {
 /// Returns the lines that list the changes since an earlier campaign, such as `new      1 since 2026-12-23, commit
 /// 1a2b3c4d5e6f, netsplit 0.2.0: …`. Returns no lines if there is no earlier campaign.
 pub fn change_lines(outcome: &Outcome) -> Vec<String> {
+    aligned_lines(&change_entries(outcome))
+}
+
+fn change_entries(outcome: &Outcome) -> Vec<Entry> {
     let Some(since) = &outcome.since else { return Vec::new() };
     let commit =
         since.commit.as_ref().map(|commit| format!(", commit {}", abbreviate_commit(commit))).unwrap_or_default();
     let baseline = format!(" since {}{commit}, netsplit {}", since.date, since.netsplit);
-    let format_line = |name: &str, baseline: &str, changes: &[FindingChange], date_prefix: &str| {
+    let format_line = |name: &'static str, baseline: &str, changes: &[FindingChange], date_prefix: &str| {
         let descriptions: Vec<String> = changes.iter().map(|change| describe_change(change, date_prefix)).collect();
         let number = if descriptions.is_empty() { "none".to_owned() } else { descriptions.len().to_string() };
         let colon = if descriptions.is_empty() { "" } else { ": " };
-        format!("{name:<8} {number}{baseline}{colon}{}", descriptions.join("; "))
+        (name, format!("{number}{baseline}{colon}{}", descriptions.join("; ")))
     };
     let mut lines = vec![
         format_line("new", &baseline, &since.new, "reappeared after a fix on"),
@@ -151,7 +173,7 @@ pub fn markdown(outcome: &Outcome) -> String {
         "# netsplit campaign `{}`: {}\n\n{}netsplit completed {} of {} with seeds {}{}. A scenario combines a system, a workload and a set of faults.\n\n",
         escaped_for_markdown(&spec.name),
         outcome.describe(),
-        markdown_list(&change_lines(outcome)),
+        markdown_list(&change_entries(outcome)),
         count(outcome.runs.runs(), "run"),
         count(spec.cells.len(), "scenario"),
         spec.format_seeds(),
@@ -167,7 +189,7 @@ pub fn markdown(outcome: &Outcome) -> String {
     }
     text.push_str(&systems_table(outcome).markdown());
     text.push('\n');
-    text.push_str(markdown_list(&summary_lines(outcome)).trim_end());
+    text.push_str(markdown_list(&summary_entries(outcome)).trim_end());
     text.push('\n');
     if outcome.new_findings().next().is_some() {
         writeln!(text, "\n## Findings\n\n{FINDINGS_LEGEND}").expect(WRITE_CANNOT_FAIL);
@@ -188,14 +210,11 @@ pub fn markdown(outcome: &Outcome) -> String {
     text
 }
 
-/// Formats lines as a Markdown list, with each line's first word in bold, followed by a blank line. Returns an empty
-/// string if there are no lines.
-fn markdown_list(lines: &[String]) -> String {
-    let line = |line: &String| {
-        let (name, description) = line.split_once(' ').unwrap_or((line, ""));
-        format!("- **{name}**: {}\n", escaped_for_markdown(description.trim_start()))
-    };
-    let text: String = lines.iter().map(line).collect();
+/// Formats entries as a Markdown list with bold labels, followed by a blank line. Returns an empty string if there are
+/// no entries.
+fn markdown_list(entries: &[Entry]) -> String {
+    let line = |(label, text): &Entry| format!("- **{label}**: {}\n", escaped_for_markdown(text));
+    let text: String = entries.iter().map(line).collect();
     if text.is_empty() { text } else { text + "\n" }
 }
 

@@ -99,10 +99,8 @@ fn other_violations_section(context: &ReportContext<'_>) -> Option<Section> {
     }
     for (index, (checker, evidence)) in context.results.evidence().enumerate().take(MAX_COUNTEREXAMPLES).skip(1) {
         let counterexample = Counterexample::new(context, index + 1, checker, evidence, OTHER_COUNTEREXAMPLE_LIMITS);
-        let mut counterexample_blocks = vec![Block::Text(format!(
-            "Checker {checker}: {}.",
-            headline::describe_violation(context, evidence).trim_end_matches('.')
-        ))];
+        let mut counterexample_blocks =
+            vec![Block::Text(format!("Checker {checker}: {}.", headline::describe_violation(context, evidence)))];
         counterexample_blocks.extend(counterexample.overview_blocks());
         counterexample_blocks.push(Block::Steps(counterexample.steps()));
         blocks.push(Block::Details(

@@ -237,7 +237,7 @@ fn operation_events(operation: &Operation<'_>) -> Vec<Event> {
     let request_text = format!("#{index}: sends {} to {node}", abbreviate(&words::format_request(operation)));
     let response = match words::format_response(operation) {
         Some(response) => abbreviate(&response),
-        None if words::outcome_class(operation) == "ok" => "ok".to_owned(),
+        None if words::is_ok(operation) => "ok".to_owned(),
         None => "outcome unknown".to_owned(),
     };
     let end = completion_time(operation).map(|at| event(at, format!("#{index}: result: {response}")));

@@ -69,7 +69,7 @@ fn run_on_fixed_variant(context: &ReportContext<'_>, failure: &Failure) -> Optio
     let culprit = counterexample.and_then(|evidence| context.operation(evidence.culprit?));
     let response = culprit.and_then(|culprit| {
         let repeated_operation = find_matching_operation(context, culprit, &operations)
-            .filter(|repeated_operation| words::outcome_class(repeated_operation) == "ok")?;
+            .filter(|repeated_operation| words::is_ok(repeated_operation))?;
         // If operations take longer on the variant, the original response may be correct there. Reporting it would
         // suggest that the fix failed.
         words::format_response(repeated_operation)
@@ -77,12 +77,11 @@ fn run_on_fixed_variant(context: &ReportContext<'_>, failure: &Failure) -> Optio
     });
     let counterexample_operations =
         counterexample.iter().flat_map(|evidence| &evidence.operations).filter_map(|&index| context.operation(index));
-    let unacknowledged =
-        counterexample_operations.filter(|operation| words::outcome_class(operation) == "ok").find_map(|operation| {
-            let repeated_operation = find_matching_operation(context, operation, &operations)
-                .filter(|repeated_operation| words::outcome_class(repeated_operation) != "ok")?;
-            Some((operation.index(), words::format_response(repeated_operation).unwrap_or_default()))
-        });
+    let unacknowledged = counterexample_operations.filter(|operation| words::is_ok(operation)).find_map(|operation| {
+        let repeated_operation = find_matching_operation(context, operation, &operations)
+            .filter(|repeated_operation| !words::is_ok(repeated_operation))?;
+        Some((operation.index(), words::format_response(repeated_operation).unwrap_or_default()))
+    });
     Some(FixResult { variant, overall: results.overall, response, unacknowledged })
 }
 
@@ -100,7 +99,7 @@ fn find_matching_operation<'o, 'h>(
         let (other_invocation, original_invocation) = (other.invocation, original.invocation);
         // A final read is retried until it succeeds.
         let has_same_origin = if is_final(original) {
-            is_final(other) && other_invocation.node == original_invocation.node && words::outcome_class(other) == "ok"
+            is_final(other) && other_invocation.node == original_invocation.node && words::is_ok(other)
         } else {
             !is_final(other) && client_index(other) == client_index(original)
         };

@@ -89,17 +89,12 @@ pub(super) fn describe_violation(story: &ReportContext<'_>, evidence: &Evidence)
 pub(super) fn verdict_reasons(story: &ReportContext<'_>) -> Vec<String> {
     let results = story.results;
     let mut reasons: Vec<String> = results.verdicts.iter().map(format_verdict).collect();
-    let is_already_listed = |reason: &&String| {
-        let has_same_reason = |result: &CheckerResult| match &result.verdict {
-            Verdict::Valid { vacuous: Some(vacuous) } => {
-                *reason == vacuous || **reason == format!("{}: {vacuous}", result.checker)
-            }
-            _ => false,
-        };
-        results.verdicts.iter().any(has_same_reason)
-    };
-    let has_no_violation = results.overall != Overall::Invalid;
-    let other_reasons = results.vacuous.iter().filter(|reason| has_no_violation && !is_already_listed(reason));
+    let is_vacuous = |result: &CheckerResult| matches!(result.verdict, Verdict::Valid { vacuous: Some(_) });
+    // The run's reason is that of its first vacuous checker, unless no request succeeded.
+    let has_own_reason =
+        results.was_checked() && crate::judge::no_success_reason(story.case, story.recording).is_some();
+    let is_already_listed = !has_own_reason && results.verdicts.iter().any(is_vacuous);
+    let other_reasons = results.vacuous.iter().filter(|_| results.overall != Overall::Invalid && !is_already_listed);
     reasons.extend(other_reasons.map(|reason| format!("The run is inconclusive: {reason}.")));
     reasons.extend(results.stuck.iter().take(50).map(describe_stuck_node));
     reasons.extend(

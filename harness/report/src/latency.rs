@@ -8,7 +8,7 @@ use netsplit_checker::{Operation, Outcome};
 
 use super::axis::{Axis, LINE_HEIGHT, PLOT_LEFT, PLOT_RIGHT};
 use super::document::Block;
-use super::rates::{Buckets, OUTCOME_CLASSES, PLOT_HEIGHT, render_run_chart};
+use super::rates::{Buckets, OUTCOME_CLASSES, PLOT_HEIGHT, outcome_index, render_run_chart};
 use super::story::ReportContext;
 use super::table::captioned::CaptionedTable;
 use super::words;
@@ -83,7 +83,7 @@ fn render_chart(story: &ReportContext<'_>, buckets: &Buckets<'_, '_>, sample_str
             line.grid x1=(PLOT_LEFT) y1=(y) x2=(PLOT_RIGHT) y2=(y) {}
             text.lanelabel x="4" y=(y + 4) { (words::format_duration(Duration::from_millis(10_u64.pow(u32::try_from(decade).expect("there are few decades"))))) }
         }
-        @for class in OUTCOME_CLASSES { path class=(format!("dots {class}")) d=(dots_path(story, &axis, class, sample_stride, y)) {} }
+        @for (outcome, class) in OUTCOME_CLASSES.iter().enumerate() { path class=(format!("dots {class}")) d=(dots_path(story, &axis, outcome, sample_stride, y)) {} }
         @for (index, percent) in PERCENTILES.iter().enumerate() {
             path class=(format!("quantile p{percent}")) d=(percentile_path(&axis, buckets.width, &quantiles, index, y)) {}
         }
@@ -96,7 +96,7 @@ fn render_chart(story: &ReportContext<'_>, buckets: &Buckets<'_, '_>, sample_str
 fn dots_path(
     story: &ReportContext<'_>,
     axis: &Axis,
-    class: &str,
+    outcome: usize,
     sample_stride: usize,
     y: impl Fn(Duration) -> u64,
 ) -> String {
@@ -104,7 +104,7 @@ fn dots_path(
         story.operations.iter().filter_map(|operation| Some((operation, operation_latency(operation)?)));
     let mut path = String::new();
     for (operation, latency) in
-        completed_operations.step_by(sample_stride).filter(|(operation, _)| words::outcome_class(operation) == class)
+        completed_operations.step_by(sample_stride).filter(|(operation, _)| outcome_index(operation) == outcome)
     {
         let _infallible = write!(path, "M{} {}h0", axis.x(operation.invocation.time), y(latency));
     }

@@ -77,7 +77,7 @@ fn violation_facts(story: &ReportContext<'_>, evidence: &Evidence) -> Option<Vec
         evidence.operations.iter().filter_map(|&index| story.operation(index)).collect();
     let pair = write_and_read(evidence, &evidence_operations);
     let mut operations = pair.map_or(evidence_operations, Vec::from);
-    operations.retain(|operation| words::outcome_class(operation) == "ok");
+    operations.retain(|operation| words::is_ok(operation));
     let from = operations.iter().map(|operation| operation.invocation.time).min()?;
     let last_end = operations.iter().map(|operation| story.end_time(operation)).max()?;
     let to = if is_lost_until_end(evidence) { story.end } else { last_end };
@@ -116,9 +116,7 @@ fn violation_facts(story: &ReportContext<'_>, evidence: &Evidence) -> Option<Vec
 fn write_and_read<'s, 'a>(evidence: &Evidence, operations: &[&'s Operation<'a>]) -> Option<[&'s Operation<'a>; 2]> {
     let read = *operations.iter().find(|read| Some(read.index()) == evidence.culprit && read.f() == "read")?;
     let is_earlier_write = |write: &&Operation<'_>| {
-        write.f() != "read"
-            && words::outcome_class(write) == "ok"
-            && write.completion.is_some_and(|end| end.index < read.index())
+        write.f() != "read" && words::is_ok(write) && write.completion.is_some_and(|end| end.index < read.index())
     };
     Some([operations.iter().copied().filter(is_earlier_write).max_by_key(|write| write.completed_at)?, read])
 }

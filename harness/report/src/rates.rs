@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use maud::{Markup, html};
-use netsplit_checker::Operation;
+use netsplit_checker::{Operation, Outcome};
 
 use super::axis::{Axis, LINE_HEIGHT, WIDTH};
 use super::document::Block;
@@ -52,11 +52,20 @@ impl<'s, 'a> Buckets<'s, 'a> {
     }
 }
 
+/// Returns the index of the operation's outcome in [`OUTCOME_CLASSES`].
+pub(super) fn outcome_index(operation: &Operation<'_>) -> usize {
+    match operation.outcome() {
+        Outcome::Ok(_) => 0,
+        Outcome::Fail => 1,
+        Outcome::Info => 2,
+    }
+}
+
 /// Counts the operations that ended with `ok`, `fail` and `info`, in that order.
 pub(super) fn count_outcomes<'s, 'a: 's>(operations: impl IntoIterator<Item = &'s &'s Operation<'a>>) -> [u64; 3] {
     let mut counts = [0; 3];
     for operation in operations {
-        counts[OUTCOME_CLASSES.iter().position(|&class| class == words::outcome_class(operation)).unwrap_or(2)] += 1;
+        counts[outcome_index(operation)] += 1;
     }
     counts
 }

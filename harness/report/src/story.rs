@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use netsplit_checker::finding::Finding;
-use netsplit_checker::{Evidence, Operation};
+use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::fault_text::{self, FaultText};
@@ -100,7 +100,7 @@ impl<'a> ReportContext<'a> {
     /// completed or has an unknown outcome.
     pub(crate) fn end_time(&self, operation: &Operation<'_>) -> Duration {
         match operation.completion {
-            Some(event) if words::outcome_class(operation) != "info" => event.time,
+            Some(event) if !matches!(operation.outcome(), Outcome::Info) => event.time,
             _ => self.end,
         }
     }

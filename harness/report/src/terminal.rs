@@ -33,8 +33,9 @@ pub(super) fn render(context: &ReportContext<'_>, options: TerminalOptions) -> S
     let overall = context.results.overall;
     let run_title = headline::title(context);
     writer.write_paragraph(&run_title, "", "  ");
-    writer.buffer =
-        writer.buffer.replacen(overall.label(), &writer.styled(&verdict_style(overall), overall.label()), 1);
+    // The title starts with the verdict.
+    let verdict = writer.styled(&verdict_style(overall), overall.label());
+    writer.buffer.replace_range(..overall.label().len(), &verdict);
     writer.write_heading(&headline::heading(context));
     for (name, line) in summary::lines(context) {
         writer.write_paragraph(&format!("{name:<9} {line}"), "", "          ");

@@ -80,17 +80,17 @@ fn legend(
     visible_operations: &[&Operation<'_>],
     counterexample_len: usize,
 ) -> Vec<&'static str> {
-    let has_outcome = |class| visible_operations.iter().any(|operation| words::outcome_class(operation) == class);
+    let [has_ok, has_fail, has_info] = super::rates::count_outcomes(visible_operations).map(|count| count > 0);
     let has_fault = |effective| {
         context
             .faults()
             .any(|has_fault| has_fault.effective == effective && axis.overlaps(has_fault.from, has_fault.to))
     };
     let symbols = [
-        (has_outcome("ok"), "A filled bar succeeded (ok)."),
-        (has_outcome("fail"), "A hollow bar failed and had no effect (fail)."),
+        (has_ok, "A filled bar succeeded (ok)."),
+        (has_fail, "A hollow bar failed and had no effect (fail)."),
         (
-            has_outcome("info"),
+            has_info,
             "A dashed bar has an unknown outcome (info). It extends to the end because it may still take effect.",
         ),
         (

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
-use netsplit_checker::{Evidence, Operation, Value};
+use netsplit_checker::{Evidence, Operation, Outcome, Value};
 use netsplit_runtime::annotations::Role;
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
@@ -143,7 +143,7 @@ fn find_missed_write<'s, 'a>(story: &'s ReportContext<'a>, evidence: &Evidence) 
         return None;
     }
     let mut operations = evidence.operations.iter().filter_map(|&index| story.operation(index));
-    operations.rfind(|write| words::outcome_class(write) == "ok" && write.invocation.value.to_string() == *legal_value)
+    operations.rfind(|write| words::is_ok(write) && write.invocation.value.to_string() == *legal_value)
 }
 
 /// Returns whether another write to the same key may have taken effect after `write` and before `read` ended.
@@ -152,7 +152,7 @@ fn has_later_write(story: &ReportContext<'_>, write: &Operation<'_>, read: &Oper
         story.operations.iter().filter(|other| other.index() != write.index() && other.f() != "read");
     other_writes.any(|other| {
         other.invocation.key == write.invocation.key
-            && words::outcome_class(other) != "fail"
+            && !matches!(other.outcome(), Outcome::Fail)
             && other.invocation.time <= story.end_time(read)
             && story.end_time(other) > write.invocation.time
     })

@@ -101,6 +101,11 @@ pub(crate) fn outcome(operation: &Operation<'_>) -> &'static str {
     }
 }
 
+/// Returns whether the operation completed with `ok`. A rejected request also completes with `ok`.
+pub fn is_ok(operation: &Operation<'_>) -> bool {
+    matches!(operation.outcome(), Outcome::Ok(_))
+}
+
 /// Returns the CSS class for the operation's outcome: `ok`, `fail` or `info`.
 pub fn outcome_class(operation: &Operation<'_>) -> &'static str {
     match operation.outcome() {

@@ -101,13 +101,16 @@ fn sanitize(line: &str) -> String {
     if is_verbose() { escape_for_terminal(line) } else { truncate_and_escape(line) }
 }
 
-/// Prints the result line of a run, and colors the verdict if colors are enabled. `--quiet` suppresses valid runs.
-pub(super) fn print_verdict_line(line: &str, overall: Overall) {
+/// Prints the seed, the verdict and the details of a run, and colors the verdict if colors are enabled. `--quiet`
+/// suppresses valid runs.
+pub(super) fn print_verdict_line(seed: u64, overall: Overall, details: &str) {
     if is_json() || output_mode().quiet && overall == Overall::Valid {
         return;
     }
-    let text = wrap_to_width(&sanitize(line), terminal_width(), VERDICT_INDENT);
-    print(&text.replacen(overall.label(), &colorize(&verdict_style(overall), overall.label()), 1));
+    let verdict = colorize(&verdict_style(overall), overall.label());
+    let padding = " ".repeat(VERDICT_WIDTH.saturating_sub(overall.label().len()));
+    let line = format!("seed {seed:<6} {verdict}{padding} {}", sanitize(details));
+    print(&wrap_to_width(&line, terminal_width(), VERDICT_INDENT));
 }
 
 /// Prints one line of a finding. If the terminal is too narrow, the line is wrapped with a hanging indent.
@@ -117,6 +120,7 @@ pub(super) fn print_indented(line: &str) {
     }
 }
 
+const VERDICT_WIDTH: usize = 9;
 const VERDICT_INDENT: &str = "            ";
 const EVIDENCE_INDENT: &str = "      ";
 
@@ -139,7 +143,8 @@ pub(super) fn print_labeled(name: &str, text: &str) {
         .word_splitter(WordSplitter::NoHyphenation);
     for (index, line) in wrap(&truncate_and_escape(&format!("{name:<9} {text}")), options).iter().enumerate() {
         let name = if index == 0 { name } else { "" };
-        print(&line.replacen(name, &colorize(&Style::new().bold(), name), 1));
+        let (label, rest) = line.split_at_checked(name.len()).unwrap_or(("", line));
+        print(&format!("{}{rest}", colorize(&Style::new().bold(), label)));
     }
 }
 

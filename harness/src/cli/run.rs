@@ -313,7 +313,7 @@ fn handle_unfinished(dir: &Path, UnfinishedRun { reason, log }: UnfinishedRun) -
 fn print_run(run: &FinishedRun, varies_by_seed: bool) {
     let results = &run.results;
     let overall = &results.stats.overall;
-    output::print_verdict_line(&format_result(run, varies_by_seed), results.overall);
+    output::print_verdict_line(run.case.seed, results.overall, &format_result(run, varies_by_seed));
     if is_verbose() {
         results.evidence().for_each(|(_, evidence)| print_evidence(evidence));
         print_info(&format!("            {}", run.dir.display()));
@@ -345,8 +345,8 @@ fn print_node_logs(run: &FinishedRun) {
     }
 }
 
-/// Formats a run's result, such as `seed 7    valid    2131 operations, 97.2% succeeded, 9 of 9 faults took effect,
-/// 34.5 s simulated`. If `varies_by_seed` is set, the text also names the workload and the nemesis.
+/// Formats the details of a run's result, such as `2131 operations, 97.2% succeeded, 9 of 9 faults took effect, 34.5 s
+/// simulated`. If `varies_by_seed` is set, the text also names the workload and the nemesis.
 fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
     let results = &run.results;
     let overall = &results.stats.overall;
@@ -357,9 +357,7 @@ fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
     };
     let permille = overall.availability_permille.unwrap_or(0);
     let mut lines = vec![format!(
-        "seed {:<6} {:<9} {} operations, {}.{}% succeeded, {faults}, {:.1} s simulated",
-        run.case.seed,
-        results.overall.label(),
+        "{} operations, {}.{}% succeeded, {faults}, {:.1} s simulated",
         total_operations(overall),
         permille / 10,
         permille % 10,

@@ -1,6 +1,6 @@
 //! Describes the requests that a lesson's clients send and the responses that they receive.
 
-use netsplit_checker::Operation;
+use netsplit_checker::{Operation, Outcome};
 
 use super::events::Event;
 use super::lesson::Lesson;
@@ -36,32 +36,33 @@ pub(super) fn operation_for_message<'s, 'a>(
 /// lesson's values or a short text.
 pub(super) fn message_label(lesson: &Lesson, operation: &Operation<'_>, is_request: bool) -> (Option<usize>, String) {
     let word = |word: &str| (None, word.to_owned());
-    match (operation.f(), words::outcome_class(operation)) {
+    match (operation.f(), operation.outcome()) {
         ("read", _) if is_request => word("read"),
         ("delete", _) if is_request => word("delete"),
         ("swap", _) if is_request => word("swap"),
-        _ if is_request => (lesson.last_value_in(&words::format_request(operation)), String::new()),
-        ("read", "ok") => match response_values(lesson, operation).as_slice() {
+        _ if is_request => (lesson.written_value(&operation.invocation.value), String::new()),
+        ("read", Outcome::Ok(_)) => match response_values(lesson, operation).as_slice() {
             [] => word("nothing"),
             [single_value] => (Some(single_value.value), String::new()),
             values => word(&values.iter().map(|held| lesson.values[held.value]).collect::<Vec<&str>>().join(", ")),
         },
-        (_, "ok") => word("ok"),
-        (_, "fail") => word("error"),
+        (_, Outcome::Ok(_)) => word("ok"),
+        (_, Outcome::Fail) => word("error"),
         _ => word("unknown"),
     }
 }
 
 /// Returns the values in the response to a read.
 fn response_values(lesson: &Lesson, operation: &Operation<'_>) -> Vec<StoredValue> {
-    lesson.parse_response(&words::format_response(operation).unwrap_or_default())
+    let Outcome::Ok(response) = operation.outcome() else { return Vec::new() };
+    lesson.read_values(response)
 }
 
 /// Returns the event for an operation's request and, if the operation completed, the event for its response.
 pub(super) fn operation_events(lesson: &Lesson, run: &ReportContext<'_>, operation: &Operation<'_>) -> Vec<Event> {
     let client = client_name(lesson, run, operation.process());
     let node = operation.invocation.node.as_deref().unwrap_or_default();
-    let value = lesson.last_value_in(&words::format_request(operation)).map(|value| lesson.values[value]);
+    let value = lesson.written_value(&operation.invocation.value).map(|value| lesson.values[value]);
     let request_sentence = match (operation.f(), value) {
         ("read", _) => format!("{client} sends a read to {node}: {}?", lesson.read_question),
         ("delete", _) => format!("{client} tells {node} to delete the lunch."),
@@ -76,16 +77,16 @@ pub(super) fn operation_events(lesson: &Lesson, run: &ReportContext<'_>, operati
         f @ ("read" | "delete") => f,
         _ => "write",
     };
-    let response_sentence = match (operation.f(), words::outcome_class(operation)) {
-        ("read", "ok") => match response_values(lesson, operation).as_slice() {
+    let response_sentence = match (operation.f(), operation.outcome()) {
+        ("read", Outcome::Ok(_)) => match response_values(lesson, operation).as_slice() {
             [] => format!("{node} answers {client}: {NO_LUNCH}."),
             held => format!("{node} answers {client}: {}.", lesson.format_values(held)),
         },
-        (_, "ok") => format!("{node} acknowledges {client}’s {request_kind}."),
-        (_, "fail") => format!("{node} rejects {client}’s {request_kind}."),
+        (_, Outcome::Ok(_)) => format!("{node} acknowledges {client}’s {request_kind}."),
+        (_, Outcome::Fail) => format!("{node} rejects {client}’s {request_kind}."),
         _ => format!("{client} does not learn whether the {request_kind} succeeded."),
     };
-    let is_read = operation.f() == "read" && words::outcome_class(operation) == "ok";
+    let is_read = operation.f() == "read" && words::is_ok(operation);
     let read_values = is_read.then(|| response_values(lesson, operation).iter().map(|held| held.value).collect());
     vec![request_event, Event { at: to_millis(completion.time), says: response_sentence, read: read_values }]
 }
@@ -103,7 +104,7 @@ pub(super) fn client_views(lesson: &Lesson, run: &ReportContext<'_>) -> Vec<(Str
 /// Returns the client's view while `operation` is pending and, if it completed, the view that shows its outcome.
 fn operation_views(lesson: &Lesson, operation: &Operation<'_>) -> Vec<(u64, HostView)> {
     let make_view = |role: &str, holds| HostView { role: role.to_owned(), holds, ..HostView::default() };
-    let value = lesson.last_value_in(&words::format_request(operation));
+    let value = lesson.written_value(&operation.invocation.value);
     let value = value.map(|value| StoredValue { value, ..StoredValue::default() }).into_iter().collect();
     let request_view = match operation.f() {
         "read" => make_view("reads", value),
@@ -113,13 +114,13 @@ fn operation_views(lesson: &Lesson, operation: &Operation<'_>) -> Vec<(u64, Host
     };
     let timed_request_view = (to_millis(operation.invocation.time), request_view);
     let Some(completion) = operation.completion else { return vec![timed_request_view] };
-    let outcome_view = match (operation.f(), words::outcome_class(operation)) {
-        ("read", "ok") => match response_values(lesson, operation) {
+    let outcome_view = match (operation.f(), operation.outcome()) {
+        ("read", Outcome::Ok(_)) => match response_values(lesson, operation) {
             no_values if no_values.is_empty() => make_view("got no lunch", no_values),
             values => make_view("got", values),
         },
-        (_, "ok") => make_view("acknowledged", Vec::new()),
-        (_, "fail") => make_view("rejected", Vec::new()),
+        (_, Outcome::Ok(_)) => make_view("acknowledged", Vec::new()),
+        (_, Outcome::Fail) => make_view("rejected", Vec::new()),
         _ => make_view("result unknown", Vec::new()),
     };
     vec![timed_request_view, (to_millis(completion.time), outcome_view)]

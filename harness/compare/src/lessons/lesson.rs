@@ -1,5 +1,7 @@
 //! The definition of a lesson: its text, the plan of its original run, and the variations of that run.
 
+use netsplit_checker::Value;
+
 use super::playback::StoredValue;
 
 /// A lesson that teaches one concept with an original run and several variations. Each variation changes one thing.
@@ -167,17 +169,36 @@ impl Lesson {
         values.into_iter().enumerate().map(to_stored_value).collect()
     }
 
-    /// Parses the response to a read. If the lesson has several links, the result has at most one value per link.
-    pub(super) fn parse_response(&self, text: &str) -> Vec<StoredValue> {
-        if let [_] = self.links {
-            return self.parse_stored_values(0, text, None);
+    /// Returns the indices of the lesson values in the URLs of `value`, in order of appearance.
+    fn values_in_urls(&self, value: &Value) -> Vec<usize> {
+        match value {
+            Value::Text(url) => self.values_in(url),
+            Value::List(items) => items.iter().flat_map(|item| self.values_in_urls(item)).collect(),
+            Value::Map(entries) => entries.values().flat_map(|entry| self.values_in_urls(entry)).collect(),
+            _ => Vec::new(),
         }
-        let value_for_link = |link: usize| {
-            let (_, rest) = text.split_once(self.links[link].0)?;
-            let value = self.values_in(rest).into_iter().next()?;
-            Some(StoredValue { value, of: self.links[link].1.to_owned(), ..StoredValue::default() })
+    }
+
+    /// Returns the index of the lesson value that a request with this argument writes.
+    pub(super) fn written_value(&self, argument: &Value) -> Option<usize> {
+        self.values_in_urls(argument).pop()
+    }
+
+    /// Returns the values in the response to a read. If the lesson has several links, the response is a map from each
+    /// link to its URL.
+    pub(super) fn read_values(&self, response: &Value) -> Vec<StoredValue> {
+        let values_of_link = |(code, name): &(&str, &str)| {
+            let urls = if self.links.len() == 1 {
+                Some(response)
+            } else {
+                response.as_map().and_then(|links| links.get(&Value::text(*code)))
+            };
+            let mut values = urls.map(|urls| self.values_in_urls(urls)).unwrap_or_default();
+            values.dedup();
+            let to_stored_value = |value| StoredValue { value, of: (*name).to_owned(), ..StoredValue::default() };
+            values.into_iter().map(to_stored_value).collect::<Vec<_>>()
         };
-        (0..self.links.len()).filter_map(value_for_link).collect()
+        self.links.iter().flat_map(values_of_link).collect()
     }
 
     /// Formats values as English, such as `soup` or `pizza for Monday and soup for Tuesday`.

@@ -198,17 +198,16 @@ impl ServerRow<'_> {
             ),
         };
         let link = |Citation { says, link }: Citation| format!("[{says}]({link})");
-        let [_, smallest, stronger] = self.result_cells().map(|cell| escaped_for_markdown(&cell));
+        let [smallest, stronger] = self.optional_cells().map(|cell| cell.as_deref().map(escaped_for_markdown));
         let details = [
-            ("Published finding", link(self.published)),
-            ("Documented guarantee", link(self.server.promised)),
+            ("Published finding", Some(link(self.published))),
+            ("Documented guarantee", Some(link(self.server.promised))),
             ("Smallest failing run", smallest),
             ("Stronger setting", stronger),
-            ("Search time", format!("{} s of CPU", text("cpu_seconds"))),
-            ("Installation", self.server.server.install.to_owned()),
+            ("Search time", Some(format!("{} s of CPU", text("cpu_seconds")))),
+            ("Installation", Some(self.server.server.install.to_owned())),
         ];
-        let details =
-            details.iter().filter(|(_, value)| value != "–").map(|(name, value)| format!("- {name}: {value}"));
+        let details = details.into_iter().filter_map(|(name, value)| Some(format!("- {name}: {}", value?)));
         format!(
             "## {}\n\n{result}\n\n```sh\n{}\n```\n\n{}\n\n",
             escaped_for_markdown(&self.name()),
@@ -227,11 +226,17 @@ impl ServerRow<'_> {
 
     fn result_cells(&self) -> [String; 3] {
         let result = format!("{} ({} s of CPU)", self.format_outcome(""), self.row.text("cpu_seconds"));
+        let [smallest, stronger] = self.optional_cells().map(|cell| cell.unwrap_or_else(|| "–".to_owned()));
+        [result, smallest, stronger]
+    }
+
+    /// Describes the smallest failing run and the result of the stronger setting, if the row has them.
+    fn optional_cells(&self) -> [Option<String>; 2] {
         let stronger_result = match self.row.text("holds") {
-            "" => "–".to_owned(),
-            setting => format!("{setting}: {}", self.format_outcome("holds_")),
+            "" => None,
+            setting => Some(format!("{setting}: {}", self.format_outcome("holds_"))),
         };
-        [result, self.format_smallest_run(), stronger_result]
+        [self.format_smallest_run(), stronger_result]
     }
 
     fn format_outcome(&self, prefix: &str) -> String {
@@ -247,15 +252,15 @@ impl ServerRow<'_> {
         }
     }
 
-    fn format_smallest_run(&self) -> String {
-        let Ok(operations) = self.row.text("operations").parse::<usize>() else { return "–".to_owned() };
+    fn format_smallest_run(&self) -> Option<String> {
+        let operations = self.row.text("operations").parse::<usize>().ok()?;
         let faults = match self.row.text("faults").split_terminator('+').collect::<Vec<_>>().as_slice() {
             [] => "no faults".to_owned(),
             [family] => format!("1 {family} fault"),
             families => count(families.len(), "fault"),
         };
         let minimality_note = if self.row.text("minimal") == "true" { "" } else { " (may not be minimal)" };
-        format!("{faults}, {}{minimality_note}", count(operations, "operation"))
+        Some(format!("{faults}, {}{minimality_note}", count(operations, "operation")))
     }
 
     /// Returns the command that reproduces the result. It pins the date, because programs can read the date and may

@@ -298,7 +298,8 @@ pub fn overall_verdict(verdict: &Verdict) -> Overall {
 
 /// Returns a reason if no request to an external server succeeded. Such a run proves nothing, because the server may be
 /// misconfigured.
-fn no_success_reason(case: &Case, recording: &Recording) -> Option<String> {
+#[doc(hidden)]
+pub fn no_success_reason(case: &Case, recording: &Recording) -> Option<String> {
     let any_succeeded = recording.history.events.iter().any(|event| event.kind == Kind::Ok);
     let last_stuck = recording.stuck.last().filter(|_| case.settings().may_be_misconfigured && !any_succeeded)?;
     Some(format!(
