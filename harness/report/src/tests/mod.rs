@@ -316,12 +316,18 @@ fn blames_a_fault_outside_the_guarantees_instead_of_suspecting_a_bug() {
 
 #[test]
 fn only_faults_outside_the_guarantees_explain_a_failed_recovery() {
+    let corruption_text = "detects the corruption at startup";
     let mut sample = with_disk_loss(valid_run());
-    assert!(!sample.html().contains("a machine that has forgotten"), "a valid run needs no explanation");
     sample.results.overall = Overall::Liveness;
-    assert!(sample.html().contains("a machine that has forgotten"));
+    assert!(!sample.html().contains("a machine that has forgotten"), "lost data does not explain a failed recovery");
+    sample.case.plan.nemesis = "bit-flip".into();
+    sample.case.plan.schedule[0].fault = Fault::FlipBit { hosts: vec!["n1".to_owned().into()], at_permille: 0, bit: 0 };
+    assert!(sample.html().contains(corruption_text));
+    sample.results.overall = Overall::Valid;
+    assert!(!sample.html().contains(corruption_text), "a valid run needs no explanation");
+    sample.results.overall = Overall::Liveness;
     sample.case.plan.schedule.clear();
-    assert!(!sample.html().contains("a machine that has forgotten"), "no disk was lost");
+    assert!(!sample.html().contains(corruption_text), "no bit was flipped");
 }
 
 #[test]
