@@ -64,6 +64,12 @@ impl<'a> Context<'a> {
         }
     }
 
+    /// Returns whether both operations completed, and each started before the other completed.
+    pub(super) fn are_concurrent(&self, first: u64, second: u64) -> bool {
+        let (Some(first), Some(second)) = (self.operation(first), self.operation(second)) else { return false };
+        Some(first.invoked_at) < second.completed_at && Some(second.invoked_at) < first.completed_at
+    }
+
     /// Formats the time from the completion of operation `first` to the start of operation `second`, such as
     /// `80 ms later`.
     pub(super) fn format_delay(&self, first: u64, second: u64) -> String {

@@ -258,12 +258,16 @@ pub(crate) enum SnapshotAnomaly {
 }
 
 impl Anomaly for SnapshotAnomaly {
-    fn title(&self, _: &Context<'_>) -> Title {
+    fn title(&self, context: &Context<'_>) -> Title {
         match self {
             SnapshotAnomaly::Unexpected { .. } => {
                 Title::new("Unexpected value", "returned a value that no client had written")
             }
             SnapshotAnomaly::Torn { recovered: Some(_), .. } => {
+                Title::new("Fractured read", "returned an inconsistent snapshot")
+            }
+            // A swap that was still in progress during the snapshot may have completed correctly afterward.
+            SnapshotAnomaly::Torn { read, swap: Some((swap, true)), .. } if context.are_concurrent(*read, *swap) => {
                 Title::new("Fractured read", "returned an inconsistent snapshot")
             }
             SnapshotAnomaly::Torn { repeated: None, .. } => Title::new("Torn swap", "lost a value"),
@@ -303,7 +307,11 @@ impl Anomaly for SnapshotAnomaly {
         );
         sentences.push(format!("Snapshot {} {}", context.op(*read), problems.join(", and ")));
         sentences.extend(swap.iter().map(|(swap, is_acknowledged)| {
-            let outcome = if *is_acknowledged { "was acknowledged" } else { "has an unknown outcome" };
+            let outcome = match (is_acknowledged, context.are_concurrent(*read, *swap)) {
+                (true, true) => "ran concurrently with the snapshot",
+                (true, false) => "was acknowledged",
+                (false, _) => "has an unknown outcome",
+            };
             format!(
                 "Transaction {} was a swap between these {}s and {outcome}",
                 context.op(*swap),
@@ -312,8 +320,12 @@ impl Anomaly for SnapshotAnomaly {
         }));
         if (1..=MAX_LISTED).contains(&related.len()) {
             let (swaps, noun) = (if related.len() == 1 { "Swap" } else { "Swaps" }, context.object_noun("key"));
+            let timing = match related[..] {
+                [first, second] if context.are_concurrent(first, second) => "ran concurrently and each ",
+                _ => "",
+            };
             let related = format_list(&related.iter().map(|swap| context.op(*swap)).collect::<Vec<_>>());
-            sentences.push(format!("{swaps} {related} involved at least one of these {noun}s"));
+            sentences.push(format!("{swaps} {related} {timing}involved at least one of these {noun}s"));
         }
         sentences
             .extend(recovered.iter().map(|later| format!("The later snapshot {} is consistent", context.op(*later))));

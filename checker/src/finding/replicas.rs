@@ -7,8 +7,9 @@ use crate::Value;
 /// A violation of the guarantees of an eventually consistent register.
 #[derive(Debug)]
 pub(crate) enum ReplicaAnomaly {
-    /// Two reads after the settle time returned different values.
-    Diverged([(u64, Value); 2]),
+    /// Two reads after the settle time returned different values. `writes` holds the acknowledged write of each value,
+    /// if both writes are known.
+    Diverged { reads: [(u64, Value); 2], writes: Option<[u64; 2]> },
     /// A read after the settle time returned the initial value, although `write` was acknowledged.
     Lost { write: (u64, Value), read: (u64, Value) },
     /// A read after the settle time returned the value of `old`, which `new` had replaced on the same node.
@@ -28,9 +29,16 @@ fn describe_effect(object: &str, value: &Value) -> String {
 }
 
 impl Anomaly for ReplicaAnomaly {
+    fn supporting_operations(&self) -> Vec<u64> {
+        match self {
+            ReplicaAnomaly::Diverged { writes: Some(writes), .. } => writes.to_vec(),
+            _ => Vec::new(),
+        }
+    }
+
     fn title(&self, _: &Context<'_>) -> Title {
         match self {
-            ReplicaAnomaly::Diverged(_) => {
+            ReplicaAnomaly::Diverged { .. } => {
                 Title::new("Divergence", "still gave different results after the settle time")
             }
             ReplicaAnomaly::Lost { .. } => Title::new("Lost write", "dropped an acknowledged write"),
@@ -51,9 +59,13 @@ impl Anomaly for ReplicaAnomaly {
         let object = context.format_object(if key.is_empty() { "register" } else { "key" }, key);
         let op = |index: &u64| context.op(*index);
         match self {
-            ReplicaAnomaly::Diverged([(first, a), (second, b)]) => format!(
-                "Read {} returned {} for {object}, but read {} returned {}. Both started after the settle time, when \
+            ReplicaAnomaly::Diverged { reads: [(first, a), (second, b)], writes } => format!(
+                "{}Read {} returned {} for {object}, but read {} returned {}. Both started after the settle time, when \
                  all nodes must agree",
+                writes.map_or_else(String::new, |[write_a, write_b]| {
+                    let (write_a, write_b, a, b) = (op(&write_a), op(&write_b), format_value(a), format_value(b));
+                    format!("Operation {write_a} wrote {a}, and {write_b} wrote {b}. Both writes were acknowledged. ")
+                }),
                 op(first),
                 format_nullable_value(a),
                 op(second),

@@ -1,12 +1,13 @@
 //! Tests the description of each kind of anomaly, using the smallest history that exhibits the anomaly.
 
-use super::Context;
+use super::data::SnapshotAnomaly;
+use super::{Anomaly, Context};
 use crate::history::notation::parse_history;
 use crate::objects::total_queue::TotalQueue;
 use crate::objects::{counter::Counter, leader::Leader, pn_counter::PnCounter, set_full::SetFull};
-use crate::registers::timeline::Timeline;
+use crate::registers::{eventual::Eventual, timeline::Timeline};
 use crate::txn::ListAppend;
-use crate::{Checker, Linearizable, Verdict, linearizable, models};
+use crate::{Checker, Linearizable, Value, Verdict, linearizable, models};
 
 /// Returns the name and description of the first finding. Events are separated by semicolons and are 1 ms apart.
 fn describe_first_finding(checker: &dyn Checker, events: &str) -> (&'static str, String) {
@@ -201,4 +202,37 @@ fn an_aborted_read_names_the_failed_transaction() {
     );
     assert_eq!(name, "Aborted read (G1a)");
     assert_eq!(description, "#2 at n2 read 1 from \"x\", but #0 at n1, which appended that element, failed");
+}
+
+#[test]
+fn an_inconsistent_snapshot_mentions_concurrent_swaps() {
+    // Swap #0 overlaps swap #1, and swap #1 overlaps snapshot #3.
+    let events =
+        "0 invoke swap g=1; 1 invoke swap g=2; 0 ok swap g=1; 0 invoke read g=nil; 1 ok swap g=2; 0 ok read g=1";
+    let history = parse_history(&events.replace(';', "\n"));
+    let operations = history.operations().expect("the history is well formed");
+    let context = Context::default().with_operations(&operations);
+    for (swap, related, name, ending) in [
+        (Some((0, true)), vec![], "Torn swap", "#0 was a swap between these keys and was acknowledged"),
+        (Some((1, true)), vec![], "Fractured read", "and ran concurrently with the snapshot"),
+        (None, vec![0, 1], "Torn swap", "#0 and #1 ran concurrently and each involved at least one of these keys"),
+    ] {
+        let repeated = Some((Value::Int(1), vec![Value::text("a"), Value::text("b")]));
+        let anomaly = SnapshotAnomaly::Torn { read: 3, repeated, missing: None, swap, related, recovered: None };
+        let description = anomaly.describe("g", &context);
+        assert_eq!(anomaly.title(&context).name, name);
+        assert!(description.ends_with(ending), "{description}");
+    }
+}
+
+#[test]
+fn a_divergence_names_the_writes_of_both_values() {
+    let describe = |value: &str| {
+        let reads = format!("1@n1 invoke read x=nil; 1@n1 ok read x=1; 1@n2 invoke read x=nil; 1@n2 ok read x={value}");
+        let checker = Eventual { settled_from: 4, ..Eventual::default() };
+        describe_first_finding(&checker, &format!("{TWO_WRITES}; {reads}")).1
+    };
+    let writes = "Operation #0 at n1 wrote 1, and #2 at n2 wrote 2. Both writes were acknowledged. Read #4 at n1";
+    assert!(describe("2").starts_with(writes), "{}", describe("2"));
+    assert!(!describe("nil").contains("Both writes"));
 }

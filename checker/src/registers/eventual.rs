@@ -73,8 +73,13 @@ impl Checker for Eventual {
             let (first_index, first_value) = *first_reads.entry(read.key).or_insert((read.index, observed));
             let read_index = read.index;
             if first_value != observed {
-                let anomaly =
-                    ReplicaAnomaly::Diverged([(first_index, first_value.clone()), (read_index, observed.clone())]);
+                let find_write = |value| find_acknowledged_write(&accesses, read.key, value);
+                // The search scans the whole history, so it is limited to the first violations.
+                let writes = (violations.len() < MAX_REPORTED_RESPONSES)
+                    .then(|| Some([find_write(first_value)?, find_write(observed)?]))
+                    .flatten();
+                let reads = [(first_index, first_value.clone()), (read_index, observed.clone())];
+                let anomaly = ReplicaAnomaly::Diverged { reads, writes };
                 let describe_read = |index, value| (index, format!("started after the settle time and read {value}"));
                 violations.push(build_finding(
                     "divergence",
@@ -92,6 +97,13 @@ impl Checker for Eventual {
             (true, false) => Verdict::VALID,
         }
     }
+}
+
+/// Returns the index of the only write of `value` to `key`, if that write was acknowledged.
+fn find_acknowledged_write(accesses: &[Access<'_>], key: &Value, value: &Value) -> Option<u64> {
+    let mut writes = accesses.iter().filter(|access| access.key == key && access.written_value() == Some(value));
+    let write = writes.next().filter(|write| !write.is_pending() && !value.is_nil())?;
+    writes.next().is_none().then_some(write.index)
 }
 
 impl Eventual {

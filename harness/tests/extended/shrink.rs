@@ -133,6 +133,7 @@ fn simulated_systems_have_a_wall_clock_limit_only_on_request() {
     let describe_change = |faults, operations| Size { faults, operations, ..before }.describe_change_from(&before);
     assert_eq!(describe_change(32, 900), None);
     assert_eq!(describe_change(32, 1).as_deref(), Some("from 900 operations to 1 operation"));
+    assert!(describe_change(32, 0).is_some_and(|text| text.ends_with("to 0 operations besides setup and final reads")));
     assert_eq!(describe_change(1, 2).as_deref(), Some("from 32 faults and 900 operations to 1 fault and 2 operations"));
 }
 

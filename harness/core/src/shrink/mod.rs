@@ -120,7 +120,9 @@ impl Size {
         let changed_counts = counts.into_iter().filter(|(before, after, _)| before != after);
         let (from, to): (Vec<String>, Vec<String>) =
             changed_counts.map(|(before, after, noun)| (count(before, noun), count(after, noun))).unzip();
-        (!from.is_empty()).then(|| format!("from {} to {}", from.join(" and "), to.join(" and ")))
+        // The report of such a run still shows operations.
+        let note = if self.operations == 0 && before.operations > 0 { " besides setup and final reads" } else { "" };
+        (!from.is_empty()).then(|| format!("from {} to {}{note}", from.join(" and "), to.join(" and ")))
     }
 
     /// Returns the size as a JSON object for machine-readable output.
