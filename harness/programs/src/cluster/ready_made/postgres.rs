@@ -53,9 +53,9 @@ pub(super) const READ_COMMITTED: BuiltInServer = BuiltInServer {
         failures: &[Failure {
             anomalies: &["internal", "fractured-read", "lost-update", "incompatible-order", CYCLE],
             steps: &[
-                "A transaction reads one list.",
-                "A second transaction appends to that list and to another list, and commits.",
-                "The first transaction reads the other list and sees the append, so it has seen only half of the second transaction.",
+                "A transaction reads a list.",
+                "A second transaction appends to that list, and possibly to other lists, and commits.",
+                "Later statements of the first transaction see these appends, although its earlier read did not.",
             ],
             remedy: "Set `default_transaction_isolation = 'serializable'`.",
             variant: Some("postgres"),
